@@ -190,7 +190,7 @@ public final class CliHttpClient {
     private static BodyReader<String> checked(String method) {
         return (status, body) -> {
             String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
-            if (status >= 400) {
+            if (status >= 300) {
                 throw refusal(method, status, text);
             }
             return text;
@@ -198,6 +198,12 @@ public final class CliHttpClient {
     }
 
     private static SynapClientException refusal(String method, int status, String body) {
+        if (status / 100 == 3) {
+            return SynapClientException.of(
+                    ClientFault.PROTOCOL_BROKEN,
+                    "a proxy answers with the redirect " + status + "; give its target as --server",
+                    null);
+        }
         if (status >= 502 && !body.startsWith("{")) {
             // A proxy may have forwarded the request before it lost the server.
             return SynapClientException.of(

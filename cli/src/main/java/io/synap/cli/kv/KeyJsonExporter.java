@@ -6,6 +6,7 @@ import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliRequestBuilder;
 import io.synap.cli.command.CliValueReader;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.OutputFile;
 import io.synap.cli.output.JsonValueFormatter;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
@@ -17,7 +18,6 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,9 +48,21 @@ final class KeyJsonExporter {
     private static int run(CliInvocation run) throws IOException {
         SynapClient client = run.client();
         long total = run.has(PATTERN) ? 0 : run.call("kv.dbsize").get("size").integer();
+        Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STANDARD));
+        long skipped = file.isPresent()
+                ? OutputFile.write(file.get(), OutputFile.Access.ALL, out -> export(run, client, total, out))
+                : export(run, client, total, run.context().out());
+        if (skipped > 0) {
+            run.output().note("skipped keys that are not strings: " + skipped + "; 'synap export' writes all types");
+        }
+        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+
+    /** Returns how many keys are not strings. */
+    private static long export(CliInvocation run, SynapClient client, long total, OutputStream out) throws IOException {
+        OutputStream target = new BufferedOutputStream(out);
         long skipped = 0;
-        try (OutputStream target = target(run);
-                ProgressBar progress = run.output().progress("export", total)) {
+        try (ProgressBar progress = run.output().progress("export", total)) {
             Optional<String> cursor = Optional.empty();
             do {
                 CliRequestBuilder page = run.request().number("limit", PAGE_KEYS);
@@ -59,26 +71,10 @@ final class KeyJsonExporter {
                 skipped += write(client, answer.get("keys").elements(), target, progress);
                 cursor = answer.get("cursor").textIfAny();
             } while (cursor.isPresent());
+        } finally {
             target.flush();
         }
-        if (skipped > 0) {
-            run.output().note("skipped keys that are not strings: " + skipped + "; 'synap export' writes all types");
-        }
-        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
-    }
-
-    private static OutputStream target(CliInvocation run) throws IOException {
-        Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STANDARD));
-        if (file.isPresent()) {
-            return new BufferedOutputStream(Files.newOutputStream(file.get()));
-        }
-        OutputStream out = run.context().out();
-        return new BufferedOutputStream(out) {
-            @Override
-            public void close() throws IOException {
-                flush();
-            }
-        };
+        return skipped;
     }
 
     /** Writes the keys of one page. Returns how many of them are not strings. */

@@ -148,8 +148,11 @@ final class AlertCliCommands {
                 .calls("logs.update_channel", OK);
         channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
                 .calls("logs.delete_channel", OK);
-        channels.command("test", "Send a notification to a channel.", PROJECT, ID)
-                .calls("logs.test_channel", CliResultPrinter.result());
+        channels.command("test", "Send a notification to a channel. Exit code 1 if that fails.", PROJECT, ID)
+                .calls(
+                        "logs.test_channel",
+                        CliResultPrinter.result()
+                                .okIf(sent -> !sent.get("status").text().equals("failed")));
         channels.command("dead", "List the dead letters of a channel.", PROJECT, ID)
                 .lists(
                         "logs.list_dead_notifications",

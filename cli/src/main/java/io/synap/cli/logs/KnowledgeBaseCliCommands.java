@@ -184,8 +184,10 @@ final class KnowledgeBaseCliCommands {
                     .readTree(run.content(run.get(ENTRIES)))
                     .path("entries");
         } catch (JsonProcessingException malformed) {
-            throw run.misused("ENTRIES must be one JSON document in UTF-8, without repeated names; see line "
-                    + malformed.getLocation().getLineNr());
+            throw run.misused("ENTRIES must be one JSON document in UTF-8, without repeated names"
+                    + (malformed.getLocation() == null
+                            ? ""
+                            : "; see line " + malformed.getLocation().getLineNr()));
         }
         if (!entries.isArray()) {
             throw run.misused("ENTRIES must be an object with the array \"entries\"");

@@ -6,18 +6,16 @@ import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliValueReader;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.OutputFile;
 import io.synap.cli.output.CliResultBuilder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The command that writes records or an analysis to a file. Stateless. */
@@ -69,13 +67,11 @@ final class LogExportCliCommand {
         String path = path(run, file);
         if (file.toString().equals(CliValueReader.STANDARD)) {
             var _ = download(run, path, run.context().out());
-        } else if (Files.exists(file) && !Files.isRegularFile(file)) {
-            // Such as a pipe, which must not be replaced.
-            try (OutputStream out = Files.newOutputStream(file)) {
-                var _ = download(run, path, out);
-            }
-        } else {
-            long bytes = replace(run, path, Files.exists(file) ? file.toRealPath() : file.toAbsolutePath());
+            return ExitCodes.OK;
+        }
+        long bytes = OutputFile.write(file, OutputFile.Access.OWNER, out -> download(run, path, out));
+        // The target can be standard output under another name.
+        if (Files.isRegularFile(file)) {
             run.output()
                     .done(
                             new CliResultBuilder()
@@ -105,26 +101,6 @@ final class LogExportCliCommand {
                         .map(id -> "/analyses/" + LogIngestCliCommands.encoded(id))
                         .orElse("")
                 + "/export/" + format;
-    }
-
-    /** The file gets its name only when it is whole. */
-    private static long replace(CliInvocation run, String path, Path file) throws IOException {
-        Path folder = Objects.requireNonNull(file.getParent());
-        if (!Files.isDirectory(folder)) {
-            throw new NoSuchFileException(folder.toString());
-        }
-        Path part = Files.createTempFile(folder, ".synap-export-", ".part");
-        part.toFile().deleteOnExit();
-        try {
-            long bytes;
-            try (OutputStream out = Files.newOutputStream(part)) {
-                bytes = download(run, path, out);
-            }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            return bytes;
-        } finally {
-            Files.deleteIfExists(part);
-        }
     }
 
     private static long download(CliInvocation run, String path, OutputStream out) {

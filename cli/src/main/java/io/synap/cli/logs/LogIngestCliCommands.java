@@ -8,12 +8,9 @@ import io.synap.cli.command.CliValueReader;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
 import io.synap.cli.command.InputLineReader;
-import io.synap.cli.command.PollDelay;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
-import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
-import io.synap.protocol.error.ErrorCode;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,12 +24,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The commands that ingest lines into a project. Stateless. */
 final class LogIngestCliCommands {
@@ -44,7 +39,6 @@ final class LogIngestCliCommands {
             CliParameter.flag("--no-wait", "", "End when the lines are stored, before they are mined.");
 
     private static final Duration UPLOAD_TIME = Duration.ofMinutes(30);
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final int BATCH_LINES_MAX = 5000;
     private static final int BATCH_CHARS_MAX = 256 << 10;
 
@@ -69,7 +63,8 @@ final class LogIngestCliCommands {
                 .with(
                         CliParameter.text("--source ID", "source", "Source under which they count.")
                                 .withDefault("stdin"),
-                        InputEncoding.NAME)
+                        InputEncoding.NAME,
+                        LogBatchSender.RETRY_FOR)
                 .runs(LogIngestCliCommands::send);
     }
 
@@ -124,23 +119,23 @@ final class LogIngestCliCommands {
         InputEncoding encoding =
                 run.has(InputEncoding.NAME) ? InputEncoding.of(run) : new InputEncoding(Optional.of("binary"));
         InputLineReader input = new InputLineReader(run.context().in(), encoding);
-        Map<String, Long> totals = new LinkedHashMap<>();
+        LogBatchSender sender = new LogBatchSender(run);
         List<String> lines = new ArrayList<>();
-        // A wrong project or login is reported before the first line comes.
-        ingest(run, lines, totals);
+        sender.check();
         try (ProgressBar progress = run.output().progress("send", 0)) {
             long chars = 0;
             for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
                 lines.add(text(line.get()));
                 chars += lines.getLast().length();
                 if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
-                    ingest(run, lines, totals);
+                    sender.send(lines);
                     progress.advance(lines.size());
                     lines.clear();
                     chars = 0;
                 }
             }
         }
+        Map<String, Long> totals = sender.totals();
         CliResultBuilder result = new CliResultBuilder();
         totals.forEach(result::number);
         run.output()
@@ -163,25 +158,5 @@ final class LogIngestCliCommands {
         return text.length() <= LINE_CHARS_MAX
                 ? text
                 : text.substring(0, text.offsetByCodePoints(LINE_CHARS_MAX - 1, 1));
-    }
-
-    /** Waits while the backlog of the project is full. */
-    private static void ingest(CliInvocation run, List<String> lines, Map<String, Long> totals) {
-        for (boolean isFirst = true; ; isFirst = false) {
-            try {
-                Value receipt = run.call("logs.ingest", run.request().texts("lines", lines));
-                Stream.of("accepted", "rejected", "cut")
-                        .forEach(name -> totals.merge(name, receipt.get(name).integer(), Long::sum));
-                return;
-            } catch (SynapClientException refused) {
-                if (!refused.is(ErrorCode.TOO_MANY_REQUESTS)) {
-                    throw refused;
-                }
-                if (isFirst) {
-                    run.output().note("waiting: " + refused.detail());
-                }
-                PollDelay.of(RETRY_PAUSE);
-            }
-        }
     }
 }

@@ -5,11 +5,14 @@ import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.OutputFile;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,12 +60,19 @@ public final class ProfilerCliCommand {
                 "/api/v1/profile?duration_ms=" + duration.toMillis() + "&event=" + run.get(EVENT) + "&collapsed="
                         + stacks.isPresent(),
                 run.deadlineOr(DEADLINE).plus(duration));
-        Files.writeString(page, profile.get("flame_graph").text());
+        write(page, profile.get("flame_graph"));
         if (stacks.isPresent()) {
-            Files.writeString(stacks.get(), profile.get("collapsed").text());
+            write(stacks.get(), profile.get("collapsed"));
         }
         print(output, profile, page);
         return ExitCodes.OK;
+    }
+
+    private static void write(Path file, Value text) throws IOException {
+        var _ = OutputFile.write(
+                file,
+                OutputFile.Access.ALL,
+                new ByteArrayInputStream(text.text().getBytes(StandardCharsets.UTF_8))::transferTo);
     }
 
     /** A wrong path must not cost the recording. */

@@ -54,8 +54,12 @@ public final class FaultProxy implements AutoCloseable {
         start(this::accept);
     }
 
+    public int port() {
+        return listening.getLocalPort();
+    }
+
     public String endpoint() {
-        return "127.0.0.1:" + listening.getLocalPort();
+        return "127.0.0.1:" + port();
     }
 
     /** Where new connections lead. */

@@ -7,6 +7,7 @@ import io.synap.cli.command.TerminalInfo;
 import io.synap.server.cli.RootCliCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -63,34 +64,34 @@ final class CliTranscriptRunner implements AutoCloseable {
 
     /** Everything that a command prints on both streams, and how it ended. */
     String run(String line, String in) {
+        return run(line, input(in));
+    }
+
+    String run(String line, InputStream in) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        int code = execute(printed, printed, in, words(line));
+        int code = newLine(printed, printed, in, words(line)).execute(words(line));
         String shown = shown(printed.toString(StandardCharsets.UTF_8));
         return code == 0 ? shown : shown + "[" + code + "]\n";
     }
 
     int execute(OutputStream out, OutputStream err, String in, String... words) {
-        return newLine(out, err, in, words).execute(words);
+        return newLine(out, err, input(in), words).execute(words);
     }
 
-    private CommandLine newLine(OutputStream out, OutputStream err, String in, String... words) {
+    private static InputStream input(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private CommandLine newLine(OutputStream out, OutputStream err, InputStream in, String... words) {
         CommandLine line = new CommandLine(new RootCliCommand());
         CliCommandRegistry.addTo(
-                line,
-                new CliContext(
-                        new ByteArrayInputStream(in.getBytes(StandardCharsets.UTF_8)),
-                        out,
-                        err,
-                        TerminalInfo.NONE,
-                        environment,
-                        connections),
-                words);
+                line, new CliContext(in, out, err, TerminalInfo.NONE, environment, connections), words);
         return line;
     }
 
     /** The program's commands as such. */
     CommandLine commands() {
-        return newLine(OutputStream.nullOutputStream(), OutputStream.nullOutputStream(), "");
+        return newLine(OutputStream.nullOutputStream(), OutputStream.nullOutputStream(), input(""));
     }
 
     /** As a shell divides them, where single quotes keep things together. */

@@ -63,6 +63,7 @@ class LogCommandsTest {
         assertThat(run("knowledge import " + copy + " -", file)).containsPattern("created +1");
         assertThat(run("knowledge export " + copy)).isEqualTo(file);
         assertThat(run("knowledge import " + copy + " -", file + file)).contains("must be one JSON document");
+        assertThat(run("knowledge import " + copy + " -", "[".repeat(2000))).contains("must be one JSON document");
     }
 
     @Test

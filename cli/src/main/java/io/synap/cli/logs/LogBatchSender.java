@@ -1,0 +1,99 @@
+package io.synap.cli.logs;
+
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.PollDelay;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.IndeterminateException;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.error.UnavailableException;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Sends the batches of {@code logs send} at least once. The server does not deduplicate them, so a batch whose reply is
+ * lost can be stored twice. Confined to one run.
+ */
+final class LogBatchSender {
+    static final CliParameter<Duration> RETRY_FOR = CliParameter.time(
+                    "--retry-for TIME", "", "How long a failed batch is retried; default: 5m.")
+            .withDefault(Duration.ofMinutes(5));
+
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+
+    /** Each of them can store a copy of the batch, as on a server that is slower than the deadline. */
+    private static final int RESENDS_MAX = 3;
+
+    private final CliInvocation run;
+    private final Map<String, Long> totals = new LinkedHashMap<>();
+
+    LogBatchSender(CliInvocation run) {
+        this.run = run;
+    }
+
+    /** Numbers of lines by their outcome. */
+    Map<String, Long> totals() {
+        return totals;
+    }
+
+    /** Reports a wrong address, project or login at once. */
+    void check() {
+        sendWithBackpressure(List.of());
+    }
+
+    void send(List<String> lines) {
+        long retryNanos = run.get(RETRY_FOR).toNanos();
+        long firstFailureNanos = 0;
+        int resends = 0;
+        for (boolean isFirst = true; ; isFirst = false) {
+            try {
+                sendWithBackpressure(lines);
+                return;
+            } catch (UnavailableException | IndeterminateException failed) {
+                long now = System.nanoTime();
+                firstFailureNanos = isFirst ? now : firstFailureNanos;
+                boolean isInDoubt = failed instanceof IndeterminateException;
+                if (failed.is(ClientFault.INTERRUPTED)
+                        || failed.is(ClientFault.CLIENT_CLOSED)
+                        || now - firstFailureNanos >= retryNanos
+                        || (isInDoubt && resends == RESENDS_MAX)) {
+                    throw failed;
+                }
+                if (isInDoubt) {
+                    resends++;
+                    totals.merge("resent", (long) lines.size(), Long::sum);
+                    run.output()
+                            .note(failed.code() + "; lines that are resent and can be stored twice: " + lines.size());
+                } else if (isFirst) {
+                    run.output().note("waiting: " + failed.detail());
+                }
+                PollDelay.of(RETRY_PAUSE);
+            }
+        }
+    }
+
+    /** Waits while the backlog of the project is full. */
+    private void sendWithBackpressure(List<String> lines) {
+        for (boolean isFirst = true; ; isFirst = false) {
+            try {
+                Value receipt = run.call("logs.ingest", run.request().texts("lines", lines));
+                Stream.of("accepted", "rejected", "cut")
+                        .forEach(name -> totals.merge(name, receipt.get(name).integer(), Long::sum));
+                return;
+            } catch (SynapClientException refused) {
+                if (!refused.is(ErrorCode.TOO_MANY_REQUESTS)) {
+                    throw refused;
+                }
+                if (isFirst) {
+                    run.output().note("waiting: " + refused.detail());
+                }
+                PollDelay.of(RETRY_PAUSE);
+            }
+        }
+    }
+}

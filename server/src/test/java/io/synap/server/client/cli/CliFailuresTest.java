@@ -1,0 +1,134 @@
+package io.synap.server.client.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.process.FaultProxy;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Commands whose connection, proxy or receiver fails. */
+@Timeout(120)
+class CliFailuresTest {
+    private static final LogServerFixture SERVER = LogServerFixture.start("logs.webhook_hosts=[127.0.0.1]");
+
+    private final FaultProxy proxy = new FaultProxy(SERVER.port());
+    private final CliTranscriptRunner shell = new CliTranscriptRunner(proxy.port());
+    private final String project = SERVER.newProject();
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+    }
+
+    @AfterEach
+    void disconnect() throws IOException {
+        shell.close();
+        proxy.close();
+    }
+
+    /** The reply to the batch with the first line is lost. */
+    private InputStream linesWithLostReply() {
+        return new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)) {
+            @Override
+            public synchronized int read(byte[] to, int start, int length) {
+                if (pos == 0) {
+                    proxy.cutAfter(0);
+                }
+                return super.read(to, start, Math.min(length, 4));
+            }
+
+            @Override
+            public synchronized int available() {
+                return 0;
+            }
+        };
+    }
+
+    private static HttpServer answering(int status) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(status, -1);
+            exchange.close();
+        });
+        server.start();
+        return server;
+    }
+
+    @Test
+    void sendRepeatsABatchWhoseReplyIsLost() {
+        assertThat(shell.run("logs send " + project, linesWithLostReply()))
+                .contains("can be stored twice: 1")
+                .endsWith("2 accepted, 1 resent\n");
+
+        Eventually.until(
+                () -> shell.run("logs read " + project + " --raw -q", "").equals("one\none\ntwo\n"));
+    }
+
+    @Test
+    void sendEndsWhenItsRetryTimeIsOver() {
+        assertThat(shell.run("logs send " + project + " --retry-for 0s", linesWithLostReply()))
+                .contains("error: CONNECTION_LOST");
+    }
+
+    @Test
+    void failedExportKeepsThePreviousFile(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("keys"), "previous");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw----"));
+        Path link = Files.createSymbolicLink(folder.resolve("link"), file);
+        String export = "kv export -q --match " + project + " " + link;
+        assertThat(shell.run("kv set -q " + project + " value", "")).isEmpty();
+
+        proxy.cutAfter(0);
+        assertThat(shell.run(export, "")).contains("error: CONNECTION_LOST");
+        assertThat(file).hasContent("previous");
+
+        assertThat(shell.run(export, "")).isEmpty();
+        assertThat(file).content().contains(project);
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-rw----"));
+        assertThat(folder.toFile().list()).containsExactlyInAnyOrder("keys", "link");
+    }
+
+    @Test
+    void redirectIsNoSuccess() throws IOException {
+        HttpServer redirecting = answering(302);
+        try (CliTranscriptRunner behind =
+                new CliTranscriptRunner(redirecting.getAddress().getPort())) {
+            assertThat(behind.run("metrics", "")).contains("error: ", "redirect");
+        } finally {
+            redirecting.stop(0);
+        }
+    }
+
+    @Test
+    void failedTestOfAChannelHasExitCodeOne() throws IOException {
+        HttpServer receiver = answering(500);
+        try {
+            String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
+            assertThat(shell.run("logs alerts channels create " + project + " hook --type slack --url " + url, ""))
+                    .isEqualTo("OK\n");
+
+            Eventually.until(() -> {
+                String printed = shell.run("logs alerts channels test " + project + " hook", "");
+                assertThat(printed.endsWith("[1]\n")).as(printed).isEqualTo(printed.contains("failed"));
+                return printed.contains("failed");
+            });
+        } finally {
+            receiver.stop(0);
+        }
+    }
+}
