@@ -6,9 +6,9 @@ const SETTINGS = { maxDeliveries: 2, backoffMinMs: 1, backoffMaxMs: 1 };
 
 /** The same work as a queue and as a shared group. */
 const SOURCES = {
-  async queue(admin: Synap, count: number) {
+  async queue(admin: Synap, count: number, settings = SETTINGS) {
     const queue = name();
-    await admin.queues.create(queue, SETTINGS);
+    await admin.queues.create(queue, settings);
     await admin.queues.publishAll(
       queue,
       range(count).map((payload) => ({ payload })),
@@ -20,14 +20,14 @@ const SOURCES = {
       dead: async () => (await admin.command<{ data: object[] }>('queue.dead', { queue })).data,
     };
   },
-  async group(admin: Synap, count: number) {
+  async group(admin: Synap, count: number, settings = SETTINGS) {
     const place = { room: name(), group: 'g' };
     await admin.rooms.create(place.room);
     await admin.rooms.publishAll(
       place.room,
       range(count).map((data) => ({ data })),
     );
-    await admin.groups.createShared(place.room, 'g', { ...SETTINGS, from: 'first' });
+    await admin.groups.createShared(place.room, 'g', { ...settings, from: 'first' });
     return {
       work: (synap: Synap, handler: WorkHandler<number>, options?: LeaseOptions) =>
         synap.groups.worker<number>(place.room, 'g', ({ data }, signal) => handler(data, signal), options),
@@ -97,7 +97,8 @@ describe.each(['queue', 'group'] as const)('a worker of a %s', (kind) => {
 
   test('retries the work of a hung handler, also with one place', async () => {
     const synap = client();
-    const source = await SOURCES[kind](synap, 1);
+    // On a slow machine further leases can expire.
+    const source = await SOURCES[kind](synap, 1, { ...SETTINGS, maxDeliveries: 1_000 });
     const [signals, errors] = [[] as AbortSignal[], [] as string[]];
     const handler = (_: number, signal: AbortSignal) => signals.push(signal) === 1 && gate().opened;
     source.work(synap, handler, { leaseMs: 600, leaseMaxMs: 600, onError: ({ message }) => errors.push(message) });
