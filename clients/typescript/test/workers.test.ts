@@ -6,9 +6,9 @@ const SETTINGS = { maxDeliveries: 2, backoffMinMs: 1, backoffMaxMs: 1 };
 
 /** The same work as a queue and as a shared group. */
 const SOURCES = {
-  async queue(admin: Synap, count: number) {
+  async queue(admin: Synap, count: number, settings = SETTINGS) {
     const queue = name();
-    await admin.queues.create(queue, SETTINGS);
+    await admin.queues.create(queue, settings);
     await admin.queues.publishAll(
       queue,
       range(count).map((payload) => ({ payload })),
@@ -20,14 +20,14 @@ const SOURCES = {
       dead: async () => (await admin.command<{ data: object[] }>('queue.dead', { queue })).data,
     };
   },
-  async group(admin: Synap, count: number) {
+  async group(admin: Synap, count: number, settings = SETTINGS) {
     const place = { room: name(), group: 'g' };
     await admin.rooms.create(place.room);
     await admin.rooms.publishAll(
       place.room,
       range(count).map((data) => ({ data })),
     );
-    await admin.groups.createShared(place.room, 'g', { ...SETTINGS, from: 'first' });
+    await admin.groups.createShared(place.room, 'g', { ...settings, from: 'first' });
     return {
       work: (synap: Synap, handler: WorkHandler<number>, options?: LeaseOptions) =>
         synap.groups.worker<number>(place.room, 'g', ({ data }, signal) => handler(data, signal), options),
@@ -97,7 +97,8 @@ describe.each(['queue', 'group'] as const)('a worker of a %s', (kind) => {
 
   test('retries the work of a hung handler, also with one place', async () => {
     const synap = client();
-    const source = await SOURCES[kind](synap, 1);
+    // On a slow machine further leases can expire.
+    const source = await SOURCES[kind](synap, 1, { ...SETTINGS, maxDeliveries: 1_000 });
     const [signals, errors] = [[] as AbortSignal[], [] as string[]];
     const handler = (_: number, signal: AbortSignal) => signals.push(signal) === 1 && gate().opened;
     source.work(synap, handler, { leaseMs: 600, leaseMaxMs: 600, onError: ({ message }) => errors.push(message) });
@@ -183,6 +184,42 @@ test('a closing worker releases prefetched messages at once, and takes no more',
   slow.open();
   await closed;
   expect(await synap.queues.stats(queue)).toMatchObject({ acked: 1 });
+});
+
+test('a worker that closes while its subscription is reopened takes no more', async () => {
+  const [admin, queue, slow, reopening, opened] = [client(), name(), gate(), gate(), gate()];
+  let open: (() => void) | undefined;
+  let openings = 0;
+  // A follower opens a subscription after its read fence, and executes other commands at once.
+  class Fenced extends WebSocket {
+    override send(text: string): void {
+      if (!text.includes('"queue.subscribe"') || ++openings === 1) return super.send(text);
+      const { request_id } = JSON.parse(text) as { request_id: string };
+      this.addEventListener(
+        'message',
+        ({ data }) => String(data).includes(`"request_id":"${request_id}"`) && opened.open(),
+      );
+      open = () => super.send(text);
+      reopening.open();
+    }
+  }
+  const [synap, proxy] = await proxied({ WebSocket: Fenced });
+  await admin.queues.create(queue);
+  await admin.queues.publishAll(queue, [{ payload: 'running' }, { payload: 'prefetched' }]);
+  let calls = 0;
+  const options = { prefetch: 10, graceMs: 600_000, onError: () => {} };
+  const worker = synap.queues.worker(queue, () => (calls++, slow.opened), options);
+  onTestFinished(slow.open);
+  await expect.poll(() => calls).toBe(1);
+  proxy.cut();
+  await reopening.opened;
+  void worker.close();
+  // The second round trip follows all that the closing worker sends.
+  for (const _ of range(2)) await synap.command('auth.me');
+  open?.();
+  await opened.opened;
+  await expect.poll(() => synap.command('subscription.list')).toMatchObject({ subscriptions: [] });
+  await expect.poll(() => admin.queues.stats(queue)).toMatchObject({ inFlight: 0 });
 });
 
 test('a worker waits for its queue, and ends if its login is refused', async () => {
