@@ -194,7 +194,10 @@ public final class LogStreamParser {
         StringBuilder joined = new StringBuilder(first.message);
         for (RawLogLine each : after) {
             LogEntryBuilder part = formats.open(each.text());
-            if (each.whole() || !part.isWrapped || part.isOfStandardError() != first.isOfStandardError()) {
+            if (each.whole()
+                    || !part.isWrapped
+                    || part.isOfStandardError() != first.isOfStandardError()
+                    || !part.container.equals(first.container)) {
                 break;
             }
             joined.append(part.message);

@@ -327,6 +327,15 @@ class LogStreamParserTest {
     }
 
     @Test
+    void aSplitLineTakesNoPartOfAnotherContainer() {
+        assertThat(parse(
+                        "web-1  | 2026-03-01T10:00:00Z stdout P first half",
+                        "db-1   | 2026-03-01T10:00:00Z stdout F vacuum"))
+                .extracting(ParsedLogEntry::message)
+                .containsExactly("first half", "vacuum");
+    }
+
+    @Test
     void linesOfStandardOutputAndStandardErrorAreNeverJoined() {
         List<String> lines = ofContainer(
                 "stdout P WARN first half",
