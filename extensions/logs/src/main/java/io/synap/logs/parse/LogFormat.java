@@ -161,7 +161,10 @@ final class LogFormat {
             String joined = "";
             for (String source : part.sources) {
                 String value = fields.get(source);
-                joined = value == null || value.isEmpty() ? joined : joined.isEmpty() ? value : joined + " " + value;
+                // Repeated names could make a message a thousand times as long as its line.
+                if (value != null && !value.isEmpty() && joined.length() + value.length() < 2 * fields.chars()) {
+                    joined = joined.isEmpty() ? value : joined + " " + value;
+                }
             }
             if (!joined.isEmpty()) {
                 values.put(part.name, joined);

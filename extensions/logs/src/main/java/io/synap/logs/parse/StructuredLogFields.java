@@ -55,6 +55,8 @@ final class StructuredLogFields {
     /** Log4j's JsonLayout has it beside the seconds. */
     private int nanoOfSecond;
 
+    private int chars;
+
     private static boolean isFraction(String value) {
         return !value.isEmpty() && value.length() <= 9 && CharScanner.digitsEnd(value, 0) == value.length();
     }
@@ -72,6 +74,7 @@ final class StructuredLogFields {
     /** @param mayBeMessage false for a value that is no text */
     @SuppressWarnings("EnumOrdinal") // An EnumMap for each line would be slower.
     void add(String key, String value, boolean mayBeMessage) {
+        chars += value.length() + 1;
         Known known = KNOWN.get(key);
         if (known == null || (known.role == Role.MESSAGE && !mayBeMessage)) {
             if (key.equals("name")) {
@@ -96,6 +99,11 @@ final class StructuredLogFields {
         if (before != null) {
             others.field(before.known.name, before.value);
         }
+    }
+
+    /** The length of all values, with a separator for each. */
+    int chars() {
+        return chars;
     }
 
     boolean hasMessage() {

@@ -6,16 +6,13 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.extension.text.TextTruncation;
 import io.synap.logs.parse.LogFormatDefinition;
 import io.synap.logs.parse.LogFormats;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * The log formats that users have added to a project, in the order in which they are tried. Each batch of lines carries them, so a
@@ -62,7 +59,6 @@ public record ProjectLogFormats(String json) {
      * @throws SynapException INVALID_ARGUMENT, LIMIT_REACHED
      */
     public ProjectLogFormats with(LogFormatDefinition format) {
-        format.fields().values().forEach(ProjectLogFormats::checkDistinct);
         Map<String, LogFormatDefinition> all = new LinkedHashMap<>();
         definitions().forEach(each -> all.put(each.name(), each));
         all.put(format.name(), format);
@@ -79,18 +75,6 @@ public record ProjectLogFormats(String json) {
             throw ExtensionRequest.invalid(String.valueOf(wrong.getMessage()));
         }
         return changed;
-    }
-
-    /** Repetitions could make a message a thousand times as long as its line. */
-    private static void checkDistinct(String joined) {
-        Set<String> seen = new HashSet<>();
-        for (String each : joined.split("[+\n]", -1)) {
-            String name = each.endsWith("?") ? each.substring(0, each.length() - 1) : each;
-            if (!name.isEmpty() && !seen.add(name)) {
-                throw ExtensionRequest.invalid(
-                        "a value of fields joins the field '" + TextTruncation.cut(name, 64) + "' twice");
-            }
-        }
     }
 
     public ProjectLogFormats without(String name) {

@@ -50,6 +50,16 @@ class LogFormatsTest {
     }
 
     @Test
+    void repeatedFieldIsJoinedUpToTwiceTheLengthOfTheValues() {
+        Map<String, String> fields = Map.of("message", "a+b" + "+a".repeat(900));
+        LogFormats formats = LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "", "", LEVELS)));
+
+        assertThat(parse(formats, "{\"a\":\"jammed\",\"b\":\"y\"}"))
+                .extracting(ParsedLogEntry::message)
+                .containsExactly("jammed y jammed");
+    }
+
+    @Test
     void onlyTheEntryStartEndsAnEntry() {
         for (String pattern : List.of("", ">> %{message}")) {
             LogFormats formats = format(pattern, "", ">>");

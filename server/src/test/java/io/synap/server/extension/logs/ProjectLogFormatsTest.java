@@ -135,17 +135,11 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void fieldIsJoinedOnlyOnce() {
+    void fieldCanBeJoinedTwice() {
         String preview = path(project) + "/format-preview";
-        String draft = "{\"fields\":{\"message\":\"NAMES\"},\"sample\":\"{\\\"a\\\":\\\"x\\\",\\\"b\\\":\\\"y\\\"}\"}";
-        assertThat(server.post(preview, draft.replace("NAMES", "a+b"))
-                        .ok()
-                        .at("/entries/0/message")
-                        .asText())
-                .isEqualTo("x y");
-        assertThat(server.post(preview, draft.replace("NAMES", "a+b+a?")).toString())
-                .startsWith("400")
-                .contains("'a' twice");
+        String draft = "{\"fields\":{\"message\":\"a+b+a?\"},\"sample\":\"{\\\"a\\\":\\\"x\\\",\\\"b\\\":\\\"y\\\"}\"}";
+        assertThat(server.post(preview, draft).ok().at("/entries/0/message").asText())
+                .isEqualTo("x y x");
     }
 
     @Test
