@@ -1,5 +1,6 @@
 package io.synap.monitoring.replay;
 
+import io.synap.extension.http.DecompressingInputStream;
 import io.synap.extension.text.TextTruncation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -14,8 +15,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.InflaterInputStream;
 
 /**
  * The start of a body as text that can be searched for secrets. Immutable.
@@ -76,8 +75,8 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         int magic = sent.length < 2 ? 0 : ByteBuffer.wrap(sent).getChar();
         InputStream in = new ByteArrayInputStream(sent);
         return switch (magic) {
-            case 0x1f8b -> new GZIPInputStream(in);
-            case 0x7801, 0x789c, 0x78da -> new InflaterInputStream(in);
+            case 0x1f8b -> DecompressingInputStream.gzip(in);
+            case 0x7801, 0x789c, 0x78da -> DecompressingInputStream.zlib(in);
             default -> in;
         };
     }

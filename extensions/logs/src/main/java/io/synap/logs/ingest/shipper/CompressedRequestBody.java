@@ -2,6 +2,7 @@ package io.synap.logs.ingest.shipper;
 
 import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 
+import io.synap.extension.http.DecompressingInputStream;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;
@@ -10,8 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
 import java.util.function.LongConsumer;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.InflaterInputStream;
 
 /**
  * A body that may be compressed. It is decompressed once without keeping the result, so that one that expands too far is
@@ -92,7 +91,7 @@ public final class CompressedRequestBody {
     /** The content, as a stream that must be closed. */
     InputStream open() throws IOException {
         InputStream in = new ByteArrayInputStream(sent);
-        return isGzip(sent) ? new GZIPInputStream(in, CHUNK_BYTES) : isZlib ? new InflaterInputStream(in) : in;
+        return isGzip(sent) ? DecompressingInputStream.gzip(in) : isZlib ? DecompressingInputStream.zlib(in) : in;
     }
 
     /** The start of the content. */

@@ -1,12 +1,11 @@
 package io.synap.logs.ingest.upload;
 
-import io.synap.logs.parse.LogLineReader;
+import io.synap.extension.http.DecompressingInputStream;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Counts the bytes of a stream, and throws BODY_TOO_LARGE at a limit. One thread reads; any thread may ask for the count. */
@@ -23,8 +22,6 @@ final class LimitedInputStream extends InputStream {
     private final long bytesMax;
     private final AtomicLong bytes = new AtomicLong();
 
-    private @Nullable IOException failure;
-
     /** It does not close the stream. */
     LimitedInputStream(InputStream in, long bytesMax) {
         this(in, null, bytesMax);
@@ -39,8 +36,7 @@ final class LimitedInputStream extends InputStream {
     /** Decompresses a stream, and also limits how far it expands. */
     static LimitedInputStream gunzip(InputStream in, long bytesMax) throws IOException {
         LimitedInputStream compressed = new LimitedInputStream(in, bytesMax);
-        return new LimitedInputStream(
-                new GZIPInputStream(compressed, LogLineReader.LINE_BYTES_MAX), compressed, bytesMax);
+        return new LimitedInputStream(DecompressingInputStream.gzip(compressed), compressed, bytesMax);
     }
 
     static SynapException tooLarge() {
@@ -61,17 +57,7 @@ final class LimitedInputStream extends InputStream {
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
-        int count;
-        try {
-            count = in.read(into, offset, length);
-        } catch (IOException broken) {
-            failure = broken;
-            throw broken;
-        }
-        // GZIPInputStream takes a failure between two members for the end of the file.
-        if (count < 0 && compressed != null && compressed.failure != null) {
-            throw compressed.failure;
-        }
+        int count = in.read(into, offset, length);
         if (bytes.addAndGet(Math.max(count, 0)) > bytesMax) {
             throw tooLarge();
         }
@@ -89,11 +75,5 @@ final class LimitedInputStream extends InputStream {
         if (compressed != null) {
             in.close();
         }
-    }
-
-    /** Never 0, so that a reader of gzip waits for a further member. */
-    @Override
-    public int available() {
-        return 1;
     }
 }

@@ -6,13 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.zip.CRC32;
+import java.util.zip.Deflater;
+import java.util.zip.DeflaterInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -65,6 +70,72 @@ class CompressedRequestBodyTest {
         assertRefused(ErrorCode.MALFORMED, () -> payload(gzip(whole), "gzip"));
         assertRefused(ErrorCode.MALFORMED, () -> payload("plain".getBytes(UTF_8), "gzip"));
         assertRefused(ErrorCode.UNSUPPORTED_MEDIA_TYPE, () -> payload(whole, "zstd"));
+    }
+
+    private static byte[] joined(byte[]... parts) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        List.of(parts).forEach(all::writeBytes);
+        return all.toByteArray();
+    }
+
+    private static byte[] zlib(String text, Deflater deflater) throws IOException {
+        try (deflater) {
+            return new DeflaterInputStream(new ByteArrayInputStream(text.getBytes(UTF_8)), deflater).readAllBytes();
+        }
+    }
+
+    @Test
+    void damagedOrIncompleteLaterMemberIsRefused() throws IOException {
+        byte[] member = gzip("a line".getBytes(UTF_8));
+
+        // The magic number, the method, the checksum and the size.
+        for (int index : new int[] {0, 1, 2, member.length - 8, member.length - 1}) {
+            byte[] damaged = member.clone();
+            damaged[index]++;
+            assertRefused(ErrorCode.MALFORMED, () -> payload(joined(member, damaged), "gzip"));
+        }
+        for (int length = 1; length < member.length; length++) {
+            byte[] start = Arrays.copyOf(member, length);
+            assertRefused(ErrorCode.MALFORMED, () -> payload(joined(member, start), "gzip"));
+        }
+    }
+
+    @Test
+    void membersCanHaveOptionalHeadersAndPadding() throws IOException {
+        byte[] plain = gzip("ab".getBytes(UTF_8));
+        // An extra field, a name, a comment and the checksum of the header.
+        byte[] header = HexFormat.of().parseHex("1f8b081e000000000003" + "02000000" + "6e00" + "6300");
+        CRC32 sum = new CRC32();
+        sum.update(header);
+        byte[] full = joined(
+                header,
+                new byte[] {(byte) sum.getValue(), (byte) (sum.getValue() >> 8)},
+                Arrays.copyOfRange(plain, 10, plain.length));
+
+        assertThat(payload(joined(full, new byte[3], plain, "\r\n".getBytes(UTF_8)), "gzip")
+                        .bytes())
+                .asString(UTF_8)
+                .isEqualTo("abab");
+    }
+
+    @Test
+    void emptyMembersDoNotExhaustTheStack() throws IOException {
+        byte[] empty = joined(Collections.nCopies(50_000, gzip(new byte[0])).toArray(byte[][]::new));
+
+        assertThat(payload(joined(empty, gzip(new byte[7])), "").bytes()).hasSize(7);
+    }
+
+    @Test
+    void noPartOfADeflateBodyIsDropped() throws IOException {
+        byte[] stream = zlib("ab", new Deflater());
+        Deflater withDictionary = new Deflater();
+        withDictionary.setDictionary(stream);
+
+        assertThat(payload(joined(stream, stream, new byte[1]), "deflate").bytes())
+                .asString(UTF_8)
+                .isEqualTo("abab");
+        assertRefused(ErrorCode.MALFORMED, () -> payload(joined(stream, "text".getBytes(UTF_8)), "deflate"));
+        assertRefused(ErrorCode.MALFORMED, () -> payload(zlib("ab", withDictionary), "deflate"));
     }
 
     @Test

@@ -18,9 +18,11 @@ import java.io.SequenceInputStream;
 import java.net.SocketTimeoutException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipException;
 import org.junit.jupiter.api.Test;
 
 class UploadedLogTextTest {
@@ -105,6 +107,38 @@ class UploadedLogTextTest {
         InputStream body = new SequenceInputStream(new ByteArrayInputStream(gzip("first\n".getBytes(UTF_8))), stalled);
         try (InputStream in = LimitedInputStream.gunzip(body, 1000)) {
             assertThatThrownBy(in::readAllBytes).isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    @Test
+    void damagedHeaderOfALaterMemberIsNoEndOfTheFile() throws IOException {
+        byte[] member = gzip("first\n".getBytes(UTF_8));
+        byte[] file = Arrays.copyOf(member, 2 * member.length);
+        System.arraycopy(member, 0, file, member.length, member.length);
+        assertThat(lines(file)).hasSize(2);
+
+        file[member.length + 1]++;
+        assertThatThrownBy(() -> lines(file)).isInstanceOf(ZipException.class);
+    }
+
+    @Test
+    void membersAreReadWhateverTheSizeOfAPacket() throws IOException {
+        byte[] content = new byte[40_000];
+        new Random(1).nextBytes(content);
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        file.writeBytes(gzip(Arrays.copyOf(content, 100)));
+        file.writeBytes(gzip(Arrays.copyOfRange(content, 100, content.length)));
+
+        for (int packetBytes : new int[] {1, 7, Integer.MAX_VALUE}) {
+            InputStream body = new ByteArrayInputStream(file.toByteArray()) {
+                @Override
+                public synchronized int read(byte[] into, int offset, int length) {
+                    return super.read(into, offset, Math.min(length, packetBytes));
+                }
+            };
+            try (InputStream in = LimitedInputStream.gunzip(body, 100_000)) {
+                assertThat(in.readAllBytes()).isEqualTo(content);
+            }
         }
     }
 

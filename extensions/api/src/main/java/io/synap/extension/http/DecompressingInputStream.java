@@ -1,0 +1,162 @@
+package io.synap.extension.http;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32;
+import java.util.zip.DataFormatException;
+import java.util.zip.Inflater;
+import java.util.zip.ZipException;
+
+/**
+ * Decompresses a sequence of gzip members (RFC 1952) or zlib streams (RFC 1950). Only zeros and white space may follow a member; any
+ * other input that is no member is an IOException. Confined to one thread.
+ *
+ * <p>The JDK's streams end silently at a damaged header or a preset dictionary, and its gzip stream recurses for each empty member.
+ */
+public final class DecompressingInputStream extends InputStream {
+    private static final int BUFFER_BYTES = 16 << 10;
+    private static final String PADDING = "\0 \t\r\n";
+
+    /** ID1, ID2 and the method deflate, in little-endian order. */
+    private static final int GZIP_START = 0x088b1f;
+
+    // The flags of a gzip header.
+    private static final int FHCRC = 2;
+    private static final int FEXTRA = 4;
+    private static final int FNAME = 8;
+    private static final int FCOMMENT = 16;
+
+    /** MTIME, XFL and OS. */
+    private static final int IGNORED_HEADER_BYTES = 6;
+
+    private final InputStream in;
+    private final boolean isGzip;
+    private final Inflater inflater;
+    private final CRC32 checksum = new CRC32();
+
+    /** The inflater advances its position. */
+    private final ByteBuffer input = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
+
+    private boolean hasEnded;
+
+    private DecompressingInputStream(InputStream in, boolean isGzip) throws IOException {
+        this.in = in;
+        this.isGzip = isGzip;
+        this.inflater = new Inflater(isGzip);
+        startMember();
+    }
+
+    /** Reads the first header. */
+    public static InputStream gzip(InputStream in) throws IOException {
+        return new DecompressingInputStream(in, true);
+    }
+
+    public static InputStream zlib(InputStream in) throws IOException {
+        return new DecompressingInputStream(in, false);
+    }
+
+    @Override
+    public int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        while (!hasEnded) {
+            int count = inflate(into, offset, length);
+            if (count > 0 || length == 0) {
+                checksum.update(into, offset, count);
+                return count;
+            }
+            if (inflater.finished()) {
+                endMember();
+            } else if (inflater.needsDictionary()) {
+                throw new ZipException("it needs a preset dictionary");
+            } else if (!hasInput()) {
+                throw new EOFException();
+            }
+        }
+        return -1;
+    }
+
+    private int inflate(byte[] into, int offset, int length) throws ZipException {
+        try {
+            return inflater.inflate(into, offset, length);
+        } catch (DataFormatException damaged) {
+            throw new ZipException(damaged.getMessage());
+        }
+    }
+
+    private void startMember() throws IOException {
+        if (isGzip) {
+            skipHeader();
+        }
+        checksum.reset();
+        inflater.reset();
+        inflater.setInput(input);
+    }
+
+    private void skipHeader() throws IOException {
+        if (number(3) != GZIP_START) {
+            throw new ZipException("a gzip header is missing or damaged");
+        }
+        long flags = number(1);
+        skipInput(IGNORED_HEADER_BYTES);
+        skipInput((flags & FEXTRA) == 0 ? 0 : number(2));
+        for (int texts = Long.bitCount(flags & (FNAME | FCOMMENT)); texts > 0; ) {
+            texts -= number(1) == 0 ? 1 : 0;
+        }
+        skipInput((flags & FHCRC) == 0 ? 0 : 2);
+    }
+
+    private void endMember() throws IOException {
+        if (isGzip && (number(4) != checksum.getValue() || number(4) != (inflater.getBytesWritten() & 0xffffffffL))) {
+            throw new ZipException("a gzip member has a wrong checksum or size");
+        }
+        while (hasInput()) {
+            if (PADDING.indexOf(input.get(input.position()) & 0xff) < 0) {
+                startMember();
+                return;
+            }
+            skipInput(1);
+        }
+        hasEnded = true;
+    }
+
+    private void skipInput(long bytes) throws IOException {
+        for (long i = 0; i < bytes; i++) {
+            var _ = number(1);
+        }
+    }
+
+    /** Unsigned and little-endian. */
+    private long number(int bytes) throws IOException {
+        long number = 0;
+        for (int i = 0; i < bytes; i++) {
+            if (!hasInput()) {
+                throw new EOFException();
+            }
+            number |= (input.get() & 0xffL) << (Byte.SIZE * i);
+        }
+        return number;
+    }
+
+    /** Refills the buffer if it is empty. */
+    @SuppressWarnings("ByteBufferBackingArray") // The buffer is the whole array.
+    private boolean hasInput() throws IOException {
+        if (!input.hasRemaining()) {
+            int count = in.read(input.array());
+            input.position(0).limit(Math.max(count, 0));
+        }
+        return input.hasRemaining();
+    }
+
+    @Override
+    public void close() throws IOException {
+        inflater.end();
+        in.close();
+    }
+}
