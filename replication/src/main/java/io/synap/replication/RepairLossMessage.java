@@ -9,7 +9,7 @@ final class RepairLossMessage {
     private RepairLossMessage() {}
 
     static String loss(ShardSequenceVector kept, WalCorruption damage) {
-        long lost = damage.farthest().max(kept).total() - kept.total();
+        long lost = kept.countUntil(damage.farthest());
         String bytes = "%d bytes of log follow this position".formatted(damage.bytesBehind());
         return damage.readable()
                 ? "A repair would lose %d operations or more, of %s to %s; %s."

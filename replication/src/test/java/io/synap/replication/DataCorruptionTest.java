@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
@@ -167,6 +169,32 @@ final class DataCorruptionTest {
         IntegrityReport examination = doctor(files).repair(DIRECTORY);
         assertThat(examination.plan().lost()).isZero();
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 3)) {
+            assertThat(content(node)).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void aRepairKeepsTheOperationsAfterTheCountOfAShardHasOverflowed() throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
+        try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
+            node.execute(0, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 2));
+            node.persistence().snapshots().snapshotNow().join();
+            for (int i = 0; i < 30; i++) {
+                node.awaitSynced(node.set(0, "key" + i, new byte[4_000]));
+                if (i == 25) {
+                    node.persistence().snapshots().snapshotNow().join();
+                }
+            }
+        }
+        String expected = undamaged(files);
+        files.delete(DIRECTORY.resolve(usedSegments(files).getFirst()));
+
+        IntegrityReport report = doctor(files).repair(DIRECTORY);
+
+        assertThat(report.isDamaged()).isTrue();
+        assertThat(report.plan().lost()).isZero();
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 3)) {
+            assertThat(node.state().operations(0)).isEqualTo(28);
             assertThat(content(node)).isEqualTo(expected);
         }
     }

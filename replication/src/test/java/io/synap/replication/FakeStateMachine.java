@@ -98,7 +98,7 @@ public final class FakeStateMachine implements StateMachine {
             }
             switch (OperationCodec.decode(operation)) {
                 case KvOperation.Set set -> it.values.put(set.key().toString(), new Value(set.value(), sequence));
-                case ShardControlOperation.Skip ignored -> {}
+                case ShardControlOperation.Skip _, ShardControlOperation.Load _ -> {}
                 default -> throw new IllegalStateException("only sets are known here");
             }
             it.sequence = sequence;

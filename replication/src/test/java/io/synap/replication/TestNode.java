@@ -1,6 +1,8 @@
 package io.synap.replication;
 
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.KvOperation;
+import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
@@ -69,10 +71,13 @@ public final class TestNode implements AutoCloseable {
     /** Sets a key; returns the log position that must be synced for durability. */
     public long set(int shard, String key, byte[] value) {
         awaitRoom(value.length + 100);
-        KvOperation.Set set = TestOperations.set(key, value);
-        int length = OperationCodec.encode(set, buffer.address());
+        return execute(shard, TestOperations.set(key, value));
+    }
+
+    long execute(int shard, Operation operation) {
+        int length = OperationCodec.encode(operation, buffer.address());
         synchronized (state.lock(shard)) {
-            long sequence = state.sequence(shard) + 1;
+            long sequence = EncodedOperation.sequenceAfter(state.sequence(shard), buffer.address());
             state.replay(shard, sequence, ++time, buffer.address());
             long position = log().append(shard, sequence, time, buffer.address(), length);
             log().endBatch();

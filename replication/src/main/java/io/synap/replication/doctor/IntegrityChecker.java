@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /** Reads and checks a directory once, without changing it. Confined to one thread; used once. */
 final class IntegrityChecker {
@@ -195,8 +196,11 @@ final class IntegrityChecker {
             plans.add(planFrom(Optional.of(info), starts, numbers));
         }
         plans.add(planFrom(Optional.empty(), starts, numbers));
+        // Not by their total, in which the count of a shard overflows after 2^32 operations.
         return Collections.max(
-                plans, Comparator.comparingLong(plan -> plan.kept().total()));
+                plans,
+                Comparator.comparingLong(
+                        plan -> LongStream.of(plan.kept().toArray()).sum()));
     }
 
     private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> numbers)

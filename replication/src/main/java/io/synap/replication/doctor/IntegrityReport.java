@@ -82,7 +82,7 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
     private static String perShard(ShardSequenceVector kept, ShardSequenceVector farthest) {
         StringBuilder text = new StringBuilder();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            long lost = farthest.get(shard) - kept.get(shard);
+            long lost = kept.countUntil(farthest, shard);
             if (lost > 0) {
                 text.append("%s shard %d: %d".formatted(text.isEmpty() ? " (" : ",", shard, lost));
             }

@@ -25,7 +25,7 @@ public record RepairPlan(
         boolean wholeLog) {
     /** The number of known operations that would be lost. */
     public long lost() {
-        return farthest.max(kept).total() - kept.total();
+        return kept.countUntil(farthest);
     }
 
     boolean keepsNothing() {

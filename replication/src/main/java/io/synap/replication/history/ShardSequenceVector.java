@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.function.IntToLongFunction;
 import java.util.function.LongBinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** One sequence for each shard: a position in a history. Immutable. */
 public final class ShardSequenceVector {
@@ -53,6 +54,18 @@ public final class ShardSequenceVector {
     /** The number of operations up to this position in all shards. */
     public long total() {
         return Arrays.stream(sequences).map(EpochSequenceNumbers::count).sum();
+    }
+
+    /** The number of operations of a shard that another position has after this one, below 2^32. */
+    public long countUntil(ShardSequenceVector other, int shard) {
+        return EpochSequenceNumbers.count(Math.max(0, other.sequences[shard] - sequences[shard]));
+    }
+
+    /** As above, in all shards. */
+    public long countUntil(ShardSequenceVector other) {
+        return IntStream.range(0, sequences.length)
+                .mapToLong(shard -> countUntil(other, shard))
+                .sum();
     }
 
     /** Whether this position is not after the other one in any shard. */

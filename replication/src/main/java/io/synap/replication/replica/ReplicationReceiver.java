@@ -339,7 +339,7 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     private void completeCopy(FullSyncReceiver incoming, ReplicationMessage.Welcome from) throws IOException {
-        long givenUp = source.sequences().total() - from.common().total();
+        long givenUp = from.common().countUntil(source.sequences());
         if (givenUp > 0) {
             LOG.warn(
                     "{} operations of this server are not part of the primary's data; they are kept in a folder"

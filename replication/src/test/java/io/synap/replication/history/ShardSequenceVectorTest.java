@@ -1,0 +1,20 @@
+package io.synap.replication.history;
+
+import static io.synap.protocol.operation.EpochSequenceNumbers.SKIPPED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class ShardSequenceVectorTest {
+    private static ShardSequenceVector at(long first, long second) {
+        return ShardSequenceVector.of(shard -> shard == 0 ? first : shard == 1 ? second : 0);
+    }
+
+    @Test
+    void operationsAreCountedAcrossAnOverflowAndWithoutSkippedNumbers() {
+        assertThat(at(SKIPPED - 2, 10).countUntil(at(SKIPPED + 3, SKIPPED + 12)))
+                .isEqualTo(7);
+        assertThat(at(5, 10).countUntil(at(4, 11))).isOne();
+        assertThat(at(0, 0).countUntil(at(SKIPPED - 1, 0))).isEqualTo(SKIPPED - 1);
+    }
+}
