@@ -68,7 +68,7 @@ final class ShardingCliCommands {
                 .runs(ShardingCliCommands::takeOver);
     }
 
-    /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
+    /** Scripts need {@code --yes} only for {@code --discard}, because released versions run the rest without it. */
     private static int takeOver(CliInvocation run) throws Exception {
         boolean discards = run.has(DISCARD);
         String question = discards
@@ -78,7 +78,7 @@ final class ShardingCliCommands {
                                 + " return."
                         : "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
                                 + " serve them?";
-        if (ConfirmationPrompt.canAsk(run) && !ConfirmationPrompt.isConfirmed(run, question)) {
+        if ((discards || ConfirmationPrompt.canAsk(run)) && !ConfirmationPrompt.isConfirmed(run, question)) {
             return ExitCodes.NEGATIVE;
         }
         return done(result -> (discards ? "shards discarded: " : "shards taken over: ")

@@ -21,6 +21,11 @@ public record ShardPlacement(State state, int group, long moves) {
         return state == State.SERVED && group != 0;
     }
 
+    /** Whether the shard belongs to this group: it is served here, or the other group has not confirmed its arrival. */
+    public boolean isOwned() {
+        return state == State.LEAVING || (state == State.SERVED && !isSuperseded());
+    }
+
     public enum State {
         /** Clients use it here, unless it is superseded. */
         SERVED(0),

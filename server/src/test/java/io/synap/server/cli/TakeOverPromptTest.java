@@ -16,6 +16,7 @@ final class TakeOverPromptTest {
             String refusal = cli.printed("cluster take-over 1 --yes", "");
             assertThat(refusal).startsWith("error: ");
             assertThat(cli.printed("cluster take-over 1", "")).isEqualTo(refusal);
+            assertThat(cli.printed("cluster take-over 1 --discard", "")).contains("use --yes");
 
             cli.attachTerminal();
             assertThat(cli.printed("cluster take-over 1", "n\n"))

@@ -6,6 +6,7 @@ import io.synap.replication.raft.ClusterStatus;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
@@ -21,12 +22,16 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
 
     private void collectGroups(MetricFamilies families) {
         families.gauge("cluster_shards", "Shards by their state on this member.", points -> {
+            List<ShardPlacement> all = IntStream.range(0, HashSlots.SHARDS)
+                    .mapToObj(shard -> node.engine().shard(shard).placement())
+                    .toList();
             for (ShardPlacement.State state : ShardPlacement.State.values()) {
-                long count = IntStream.range(0, HashSlots.SHARDS)
-                        .filter(shard -> node.engine().shard(shard).placement().state() == state)
+                long count = all.stream()
+                        .filter(each -> each.state() == state && !each.isSuperseded())
                         .count();
                 points.add(count, "state", state.name().toLowerCase(Locale.ROOT));
             }
+            points.add(all.stream().filter(ShardPlacement::isSuperseded).count(), "state", "superseded");
         });
         families.gauge("cluster_group_answers", "Whether the leader of another group answers this member.", points -> {
             for (int group : node.groups().others()) {

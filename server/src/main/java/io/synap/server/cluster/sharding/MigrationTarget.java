@@ -13,8 +13,9 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.slf4j.Logger;
@@ -225,17 +226,25 @@ final class MigrationTarget {
         return Body.NONE;
     }
 
-    /** Removes the superseded shards, and answers their number. */
-    Body discard() throws IOException, InterruptedException {
-        List<Integer> removed = new ArrayList<>();
-        for (int index = 0; index < HashSlots.SHARDS; index++) {
-            ShardPlacement current = node.engine().shard(index).placement();
-            if (current.isSuperseded()) {
-                writer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
-                removed.add(index);
+    /** Removes all superseded shards or none, and answers their number. The request names the shards that have an owner. */
+    Body discard(DataInputStream in) throws IOException, InterruptedException {
+        long owned = in.readLong();
+        Map<Integer, ShardPlacement> removed = new TreeMap<>();
+        writer.commit(-1L, operations -> {
+            for (int index = 0; index < HashSlots.SHARDS; index++) {
+                ShardPlacement current = node.engine().shard(index).placement();
+                if (!current.isSuperseded()) {
+                    continue;
+                }
+                if ((owned & 1L << index) == 0) {
+                    throw new RpcRefusedException("no other group that answers has shard " + index
+                            + ", so this copy can be the only one; start its owner, or take the shard over");
+                }
+                removed.put(index, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
-        }
-        LOG.warn("this group has discarded its copies of the shards {}", removed);
+            removed.forEach((index, away) -> operations.execute(index, new ShardControlOperation.Place(away)));
+        });
+        LOG.warn("this group has discarded its copies of the shards {}", removed.keySet());
         return out -> out.writeInt(removed.size());
     }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -189,7 +190,13 @@ public final class ShardGroupAdmin {
     /** Removes a group's copies of the shards that others have after a take-over; returns their number. */
     public int discard(int group) throws IOException {
         try (ShardLeaderClient client = clients.of(known(group))) {
-            return client.call(MigrationTarget.DISCARD, ShardLeaderClient.Body.NONE)
+            long owned = list().stream()
+                    .map(GroupOverview::state)
+                    .filter(Objects::nonNull)
+                    .flatMap(state -> state.moves().keySet().stream())
+                    .mapToLong(shard -> 1L << shard)
+                    .reduce(0, (all, shard) -> all | shard);
+            return client.call(MigrationTarget.DISCARD, out -> out.writeLong(owned))
                     .readInt();
         }
     }

@@ -116,7 +116,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         handlers.put(MigrationFileReceiver.MISSING, files::missing);
         handlers.put(MigrationFileReceiver.CHUNK, files::receiveChunk);
         handlers.put(MigrationTarget.TAKE_OVER, request -> migrationTarget.takeOver(request, fence));
-        handlers.put(MigrationTarget.DISCARD, _ -> migrationTarget.discard());
+        handlers.put(MigrationTarget.DISCARD, migrationTarget::discard);
         handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
         handlers.put(ShardMigrationScheduler.ABORT, migrations::abort);
         handlers.put(TopologyChangeExecutor.ADD, changes::add);
@@ -238,7 +238,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             Shard shard = node.engine().shard(index);
             ShardPlacement placement = shard.placement();
             boolean leaves = placement.state() == State.LEAVING;
-            if (leaves || (placement.state() == State.SERVED && !placement.isSuperseded())) {
+            if (placement.isOwned()) {
                 moves.put(index, placement.moves() - (leaves ? 1 : 0));
                 leaving |= leaves ? 1L << index : 0;
                 keys += shard.keyCount();

@@ -179,7 +179,7 @@ public final class ShardGroupTopology {
     /** The group that serves a shard. A shard that leaves belongs to this one until the other one has it. */
     public int owner(int shard) {
         ShardPlacement own = engine.shard(shard).placement();
-        if (own.state() == State.SERVED || own.state() == State.LEAVING) {
+        if (own.isOwned()) {
             return self;
         }
         ShardPlacement said = reportedPlacements.get(shard);
@@ -245,8 +245,8 @@ public final class ShardGroupTopology {
     }
 
     private boolean isSuspended(int shard) {
-        State state = engine.shard(shard).placement().state();
-        return state == State.LEAVING || (state == State.SERVED && engine.isFenced(shard));
+        ShardPlacement own = engine.shard(shard).placement();
+        return own.isOwned() && (own.state() == State.LEAVING || engine.isFenced(shard));
     }
 
     /** Whether this node serves all shards. */

@@ -10,6 +10,7 @@ import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
+import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -201,8 +202,14 @@ class RestoredGroupFenceTest {
         groups.start(2);
 
         assertKeptButRefused(2, "left");
+        assertThat(groups.metrics(2)).contains("synap_cluster_shards{state=\"superseded\"} 1");
+        Eventually.until(() -> groups.node(2).groups().leader(1) != null);
+        assertThat(groups.call(1, "SET", "{left}later", "1")).isEqualTo("OK");
+        assertThat(groups.request(2, "GET", "/kv/%7Bleft%7Dlater", "")).startsWith("200");
 
         groups.stop(1);
+        assertThat(groups.post(2, "/cluster/take-over", "{\"group\":2,\"discard\":true}"))
+                .contains("no other group that answers has shard " + shard);
         assertThat(groups.post(2, "/cluster/take-over", "{\"group\":2,\"lost\":[1]}"))
                 .startsWith("200");
         assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("old");
@@ -215,6 +222,9 @@ class RestoredGroupFenceTest {
                         && shard.placement().group() != 0));
         assertThat(groups.node(group).failure()).isNull();
         assertThat(shard.keyCount()).isOne();
+        ShardGroupTopology topology = groups.node(group).groups();
+        Eventually.until(() -> topology.owner(shard.index()) != group);
+        assertThat(topology.isAwaited(shard.index())).isFalse();
         assertThat(groups.call(group, "SET", "{" + tag + "}key", "lost"))
                 .asString()
                 .contains("TRYAGAIN", "after a take-over", "take-over " + group + " --discard");
