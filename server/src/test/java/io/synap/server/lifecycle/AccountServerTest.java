@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.Eventually;
+import io.synap.server.core.limit.FakeHeap;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -95,6 +96,30 @@ final class AccountServerTest {
         assertThat(status("GET", "/kv/get/a", basic("ann", "another horse"), ""))
                 .isEqualTo(401);
         assertThat(ask("GET", "/auth/roles", ADMIN, "").toString()).contains("readonly", "operator");
+    }
+
+    @Test
+    void aTokenFromAServerWithoutAuthenticationIsRefusedOnceThatIsEnabled() throws Exception {
+        assertThat(server.close()).isTrue();
+        server = TestServer.start("persistence.dir=" + folder.resolve("data"), "auth.enabled=false");
+        JsonNode issued =
+                ask("POST", "/auth/tokens", "", "{'username':'eve','permissions':[{'resource':'*','action':'all'}]}");
+        assertThat(server.close()).isTrue();
+        start();
+
+        assertThat(status("GET", "/auth/users", "Bearer " + issued.get("token").textValue(), ""))
+                .isEqualTo(401);
+    }
+
+    @Test
+    void onlyAdministratorsCreateKeysAboveTheHeapLimit() throws Exception {
+        ask("POST", "/auth/users", ADMIN, "{'username':'ann','password':'correct horse'}");
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(62, 0);
+            assertThat(status("POST", "/auth/keys", basic("ann", "correct horse"), "{'name':'ci'}"))
+                    .isEqualTo(409);
+            ask("POST", "/auth/keys", ADMIN, "{'name':'ci','username':'ann'}");
+        }
     }
 
     @Test

@@ -335,8 +335,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long seconds) {
         String account =
                 issuer instanceof AccountIdentity known ? known.client().issuer() : "";
-        // A client in the server's process needs no account.
-        if (account.isEmpty() && !issuer.equals(ClientIdentity.OPEN)) {
+        if (issuer.equals(ClientIdentity.OPEN)) {
+            // A client in the server's process needs no account. Any other is a guest while authentication is off.
+            account = address.isEmpty() ? "" : TokenIssuers.GUEST;
+        } else if (account.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users and keys can issue tokens");
         }
         String token = tokens.sign(subject, account, grants, seconds);

@@ -7,6 +7,7 @@ import io.synap.server.core.account.AccountWriter.NewKey;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
@@ -39,6 +40,10 @@ public final class ApiKeyHandlers {
         String named = fields.textOrNull(AccountDescriptors.USERNAME);
         String owner = named == null ? caller.account() : named;
         caller.requireOwn(owner);
+        if (!caller.isAdministrator()) {
+            // The limit of the records does not protect the heap: a parsed key can take several times their size.
+            RetainedHeapLimit.check();
+        }
         NewKey wanted = new NewKey(
                 fields.text(AccountDescriptors.NAME),
                 owner,
