@@ -82,6 +82,27 @@ final class RequestLimitTest {
     }
 
     @Test
+    void aCommandThatTheFastPathLeavesToTheParserCountsOnce() throws Exception {
+        SynapServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
+        try (Closeable _ = server::close;
+                RespClient redis = new RespClient(server.respPort())) {
+            assertThat(redis.call("HSET", "hash", "f", "v")).isEqualTo(1L);
+            for (int i = 0; i < 10; i++) {
+                assertThat(redis.call("XADD", "room" + i, "*", "f", "v"))
+                        .asString()
+                        .matches("[0-9]+-0");
+                assertThat(redis.call("GET", "hash")).asString().contains("WRONGTYPE");
+                assertThat(redis.call("SET", "key", "v")).isEqualTo("OK");
+                assertThat(redis.call("STRLEN", "key")).isEqualTo(1L);
+            }
+            String left =
+                    header(get(server, "/api/v1/kv/k/exists"), "RateLimit").replaceAll(".*r=([0-9]+);.*", "$1");
+            // One is refilled every nine seconds.
+            assertThat(Integer.parseInt(left)).isBetween(58, 66);
+        }
+    }
+
+    @Test
     void withoutLimitsNothingIsCounted() throws Exception {
         SynapServer server = start();
         try (Closeable _ = server::close) {

@@ -78,7 +78,7 @@ final class FastPath {
     private final OperationResultSink added = this::noteAdded;
     private long addedMillis;
     private long addedNumber;
-    private AccessControl.@Nullable Client client;
+    private @Nullable RespClientState client;
     private boolean hasRules;
     private EffectivePermissions rights = EffectivePermissions.NONE;
     private boolean readsAll;
@@ -125,7 +125,7 @@ final class FastPath {
      * Starts a batch of a client. Forgets the range of the last prefetch, because the next batch may be in
      * another buffer.
      */
-    void beginBatch(AccessControl.Client sender) {
+    void beginBatch(RespClientState sender) {
         EffectivePermissions ofClient = sender.identity().rights();
         aheadEnd = 0;
         client = sender;
@@ -138,7 +138,21 @@ final class FastPath {
 
     /** Whether the rules allow a command, which is then executed. For a refused one the general path replies with the error. */
     private boolean isAllowed(int command) {
-        return !hasRules || (client != null && control.refusal(CommandCatalogue.ALL.get(command), client) == null);
+        if (!hasRules) {
+            return true;
+        }
+        if (client == null || control.refusal(CommandCatalogue.ALL.get(command), client) != null) {
+            return false;
+        }
+        client.counted(true);
+        return true;
+    }
+
+    private void executed(String command) {
+        last = command;
+        if (hasRules && client != null) {
+            client.counted(false);
+        }
     }
 
     private long loadAhead(long start, long end) {
@@ -281,7 +295,7 @@ final class FastPath {
         } finally {
             access.close();
         }
-        last = "get";
+        executed("get");
         return next;
     }
 
@@ -324,7 +338,7 @@ final class FastPath {
             counts.calls[SET_INDEX]++;
             counts.failures[SET_INDEX]++;
         }
-        last = "set";
+        executed("set");
         return next;
     }
 
@@ -362,7 +376,7 @@ final class FastPath {
         metrics.about(room, roomLength);
         metrics.done(APPEND_INDEX);
         counts.calls[APPEND_INDEX]++;
-        last = "xadd";
+        executed("xadd");
         return at;
     }
 

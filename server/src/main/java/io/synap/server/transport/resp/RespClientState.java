@@ -42,6 +42,9 @@ public final class RespClientState implements AccessControl.Client {
     /** The commands that the forwarding member can still send to restore the client's state; null outside its handshake. */
     private @Nullable List<String> handshake;
 
+    /** Whether the rate limit has counted the present command on the {@link FastPath}, which can still leave it to the parser. */
+    private boolean counted;
+
     private boolean runsOnMember;
     private @Nullable MultiExecTransaction transaction;
     private @Nullable WatchedKeys watch;
@@ -254,9 +257,17 @@ public final class RespClientState implements AccessControl.Client {
         handshake = null;
     }
 
+    void counted(boolean already) {
+        counted = already;
+    }
+
     /** A tunnel does not mark the end of its handshake, so any other command ends it. */
     @Override
     public boolean countsInRateLimit(CommandSpec command) {
+        if (counted) {
+            counted = false;
+            return false;
+        }
         if (handshake != null && !handshake.remove(command.redisName())) {
             handshake = null;
         }
