@@ -225,9 +225,9 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         byte type = in.readByte();
         Bytes room = Bytes.of(ShardGroupRpcCodec.bytes(in));
         switch (type) {
-            case PRESENT -> mirror(room, readMember(in), continued.contains(room));
-            case JOINED -> mirror(room, readMember(in), true);
-            case LEFT -> presence.removeMirrored(room, readMember(in).id());
+            case PRESENT -> mirror(room, readMember(in), continued.contains(room), 0);
+            case JOINED -> mirror(room, readMember(in), true, readCount(in));
+            case LEFT -> presence.removeMirrored(room, readMember(in).id(), readCount(in));
             case UNWATCHED -> {
                 continued.remove(room);
                 refusedRooms.remove(room);
@@ -238,14 +238,19 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         }
     }
 
-    private void mirror(Bytes room, PresentMember member, boolean announce) {
+    /** The leader's number of members after a change; 0 from an earlier version. */
+    private static int readCount(DataInputStream in) throws IOException {
+        return in.available() > 0 ? in.readInt() : 0;
+    }
+
+    private void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
         if (refusedRooms.containsKey(room)) {
             return;
         }
         if (RetainedHeapLimit.isReserveUsedUp() && !presence.contains(room, member.id())) {
             refused(room, WATCH, RetainedHeapLimit.refusal());
         } else {
-            presence.mirror(room, member, announce);
+            presence.mirror(room, member, announce, leaderCount);
         }
     }
 

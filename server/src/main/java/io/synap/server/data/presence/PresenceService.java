@@ -143,7 +143,7 @@ public final class PresenceService {
             state.connections++;
             if (known == null || (!again && !state.info.equals(member.info()))) {
                 state.info = member.info();
-                notifyWatchers(roomState, state, true);
+                notifyWatchers(roomState, state, true, 0);
             }
         });
         return once(() -> leave(room, member.id()));
@@ -256,14 +256,16 @@ public final class PresenceService {
             roomState.members.remove(state.member);
             var _ = total.decrementAndGet();
             ended[0] = true;
-            notifyWatchers(roomState, state, false);
+            notifyWatchers(roomState, state, false, 0);
             return roomState.isEmpty() ? null : roomState;
         });
         return ended[0];
     }
 
-    private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined) {
-        PresenceChange change = new PresenceChange(joined, state.toPresentMember(), roomState.members.size());
+    /** @param leaderCount the leader's number of members, which is higher while a mirror is incomplete; 0 if there is none */
+    private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined, int leaderCount) {
+        PresenceChange change =
+                new PresenceChange(joined, state.toPresentMember(), Math.max(leaderCount, roomState.members.size()));
         roomState.watchers.forEach(each -> each.changed(change));
     }
 
@@ -317,7 +319,7 @@ public final class PresenceService {
     }
 
     /** Copies a member of the leader. Watchers are told only if {@code announce} is set, and something has changed. */
-    void mirror(Bytes room, PresentMember member, boolean announce) {
+    void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
         update(room, roomState -> {
             MemberState known = roomState.members.get(member.id());
             MemberState state = known == null ? add(roomState, member) : known;
@@ -325,17 +327,17 @@ public final class PresenceService {
             state.info = member.info();
             state.mirrored = true;
             if (changed && announce) {
-                notifyWatchers(roomState, state, true);
+                notifyWatchers(roomState, state, true, leaderCount);
             }
         });
     }
 
-    void removeMirrored(Bytes room, String member) {
+    void removeMirrored(Bytes room, String member, int leaderCount) {
         update(room, roomState -> {
             MemberState state = roomState.members.remove(member);
             if (state != null) {
                 var _ = total.decrementAndGet();
-                notifyWatchers(roomState, state, false);
+                notifyWatchers(roomState, state, false, leaderCount);
             }
         });
     }

@@ -53,12 +53,7 @@ final class RemotePresence implements InterestReceiver.Interests {
             return;
         }
         Bytes room = interest.room();
-        holds.put(
-                interest,
-                presence.watchRemote(
-                        room,
-                        change -> sendMember(
-                                change.joined() ? PresenceRelay.JOINED : PresenceRelay.LEFT, room, change.member())));
+        holds.put(interest, presence.watchRemote(room, change -> sendChange(room, change)));
         listedRoom = room;
         listedMember = null;
     }
@@ -90,8 +85,7 @@ final class RemotePresence implements InterestReceiver.Interests {
             if (room == null) {
                 return true;
             }
-            listedMember = presence.visit(
-                    room, listedMember, PAGE_MEMBERS, member -> sendMember(PresenceRelay.PRESENT, room, member));
+            listedMember = presence.visit(room, listedMember, PAGE_MEMBERS, member -> sendPresent(room, member));
             listedRoom = listedMember == null ? null : room;
         }
         return false;
@@ -107,8 +101,16 @@ final class RemotePresence implements InterestReceiver.Interests {
         }
     }
 
-    private void sendMember(byte type, Bytes room, PresentMember member) {
-        send(type, room, out -> PresenceRelay.writeMember(out, member));
+    private void sendPresent(Bytes room, PresentMember member) {
+        send(PresenceRelay.PRESENT, room, out -> PresenceRelay.writeMember(out, member));
+    }
+
+    /** It has the number of members, because the other node can still lack some pages. */
+    private void sendChange(Bytes room, PresenceChange change) {
+        send(change.joined() ? PresenceRelay.JOINED : PresenceRelay.LEFT, room, out -> {
+            PresenceRelay.writeMember(out, change.member());
+            out.writeInt(change.members());
+        });
     }
 
     /** Thread-safe. */

@@ -199,7 +199,12 @@ class PresenceRelayTest {
         holds.getLast().close();
         now += GRACE_MILLIS;
 
-        nodes.get(1).watch(ROOM, _ -> {});
+        List<String> joins = new ArrayList<>();
+        nodes.get(1).watch(ROOM, change -> {
+            if (change.joined()) {
+                joins.add(change.member().id() + " " + change.members());
+            }
+        });
         // It runs after the first page is queued.
         cluster.loop().execute(() -> {
             leader.sweep();
@@ -212,6 +217,7 @@ class PresenceRelayTest {
         cluster.deliver();
 
         assertThat(atConfirmation).isCompletedWithValue(2_000);
+        assertThat(joins).containsExactly("a 1999", "z 2000");
         assertThat(nodes.get(1).list(ROOM, null, 3_000))
                 .extracting(PresentMember::id)
                 .isEqualTo(leader.list(ROOM, null, 3_000).stream()
