@@ -274,6 +274,23 @@ final class QueueRestTest {
     }
 
     @Test
+    void anAbsentQueueHasNoMessageOfAnEarlierRequest() {
+        command("queue.create", "{'queue':'q'}");
+        command("queue.publish", "{'queue':'q','payload':'secret'}");
+        assertThat(command("queue.receive", "{'queue':'q'}")).contains("secret");
+        assertThat(command("queue.consume", "{'queue':'none','consumer_id':'c'}"))
+                .isEqualTo("{'message':null}");
+
+        command("queue.reject", "{'queue':'q','receipt':'1-1'}");
+        assertThat(command("queue.deadget", "{'queue':'q','message_id':'1'}")).contains("secret");
+        assertThat(command("queue.receive", "{'queue':'none'}")).isEqualTo("{'messages':[]}");
+
+        command("queue.publish", "{'queue':'q','payload':'" + "x".repeat(50_000) + "'}");
+        assertThat(command("queue.receive", "{'queue':'q'}")).contains("'message_id':'2'");
+        assertThat(command("queue.receive", "{'queue':'none'}")).isEqualTo("{'messages':[]}");
+    }
+
+    @Test
     void inThePublishedWordsAMessageGivenBackGoesBehindTheOthers() {
         command("queue.create", "{'queue':'n','fairness_every':0}");
         command("queue.publish", "{'queue':'n','messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
