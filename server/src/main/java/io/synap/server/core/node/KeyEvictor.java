@@ -55,8 +55,15 @@ final class KeyEvictor {
      */
     boolean freeMemory(long need, long free, long spared, int sparedLength, ShardAccessor access) {
         EvictionPolicy policy = budget.effectivePolicy();
-        return need - free <= evictableBytes(policy, spared, sparedLength, access)
+        return hasEvictable(need - free + sparedBytes(policy, spared, sparedLength, access), policy)
                 && evict(need, free, policy, spared, sparedLength, access);
+    }
+
+    /** @throws ShardBusyException if a script holds shards, and these bytes can be evicted after it */
+    void ensureNotHeld(long bytes) {
+        if (node.longScriptLocks().isAnyHeld() && bytes <= node.engine().evictableBytes(budget.effectivePolicy())) {
+            throw node.longScriptLocks().busy();
+        }
     }
 
     /**
@@ -96,24 +103,30 @@ final class KeyEvictor {
         var _ = access.writeTo(shard, encoded, ShardAccessor.noSink());
     }
 
-    private long evictableBytes(EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
-        long bytes = 0;
-        for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard each = node.shard(index);
-            bytes += isAvailable(each) ? each.databases().evictableBytes(policy) : 0;
+    /** It stops as soon as it has found enough, because other threads write to the locks and counters that it reads. */
+    private boolean hasEvictable(long bytes, EvictionPolicy policy) {
+        long found = 0;
+        for (int index = 0; index < HashSlots.SHARDS && found < bytes; index++) {
+            Shard shard = node.shard(index);
+            found += isAvailable(shard) ? shard.databases().evictableBytes(policy) : 0;
         }
-        if (bytes == 0 || spared == 0) {
-            return bytes;
+        return found >= bytes;
+    }
+
+    /** The part of the evictable bytes that belongs to the spared key. */
+    private long sparedBytes(EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
+        if (spared == 0 || policy == EvictionPolicy.NOEVICTION) {
+            return 0;
         }
         Shard shard = node.shard(HashSlots.shardOf(spared, sparedLength));
         if (!isAvailable(shard)) {
-            return bytes;
+            return 0;
         }
         access.acquire(shard);
         try {
             long entry = shard.peek(spared, sparedLength, access.now());
             boolean counts = entry != 0 && (!policy.isVolatile() || KeyValueEntry.deadline(entry) != 0);
-            return counts ? bytes - KeyValueEntry.bytes(entry) : bytes;
+            return counts ? KeyValueEntry.bytes(entry) : 0;
         } finally {
             shard.unlock();
         }

@@ -280,6 +280,9 @@ final class WriteAdmissionControl {
                 && (access.isInTransaction() || !eviction.freeMemory(need, free, spared, sparedLength, access))
                 && need > 0
                 && need - overdraft > free) {
+            if (!access.isInTransaction()) {
+                eviction.ensureNotHeld(need - free);
+            }
             throw LimitHitCounter.MEMORY.refuses(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
                     ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? MIDWAY : "")));

@@ -199,7 +199,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void nothingIsEvictedIfOnlyTheKeysOfAScriptsShardWouldBeEnough() {
+    void aWriteWaitsIfOnlyTheKeysOfAScriptsShardWouldBeEnough() {
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         int held = HashSlots.shardOf(Bytes.utf8("big").toArray());
         assertThat(HashSlots.shardOf(Bytes.utf8("x").toArray())).isNotEqualTo(held);
@@ -207,7 +207,9 @@ final class WriteAdmissionControlTest {
         script.begin(1L << held);
         ShardTransaction paused = script.pause();
         try {
-            assertThat(write(set("x", BIG))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+            assertThat(write(set("x", BIG))).isEqualTo(ErrorCode.OVERLOADED);
+            assertThatThrownBy(() -> access.admitEntry(BIG, 0, 0)).isInstanceOf(ShardBusyException.class);
+            assertThat(write(set("x", 2 * BIG))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
             assertThat(node.evictedKeys()).isZero();
             assertThat(write(set("x", BIG / 10))).isNull();
         } finally {
