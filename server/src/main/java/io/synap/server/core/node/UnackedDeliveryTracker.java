@@ -25,7 +25,31 @@ public final class UnackedDeliveryTracker {
     /** A message that is held. */
     public record Delivery(long id, int number) {}
 
-    private record Entry(Holder holder, Delivery delivery) {}
+    /** @param serial counts the deliveries of the queue */
+    private record Entry(Holder holder, Delivery delivery, long serial) {}
+
+    /** The deliveries of a queue up to a moment. */
+    public static final class Earlier {
+        private final OfQueue queue;
+        private final long serial;
+
+        private Earlier(OfQueue queue) {
+            this.queue = queue;
+            this.serial = queue.serial;
+        }
+
+        /** Removes those that were settled: the items of the outcome without an error. */
+        public void settled(OperationOutcome outcome) {
+            synchronized (queue) {
+                for (int i = 0; i < outcome.count(); i++) {
+                    Entry entry = outcome.itemError(i) == null ? queue.entries.get(key(outcome.itemNumber(i))) : null;
+                    if (entry != null && entry.serial <= serial) {
+                        queue.remove(entry.delivery.id);
+                    }
+                }
+            }
+        }
+    }
 
     private final ConcurrentHashMap<Bytes, OfQueue> queues = new ConcurrentHashMap<>();
 
@@ -49,19 +73,13 @@ public final class UnackedDeliveryTracker {
         return new Holder(own[0], loop, freed, ends);
     }
 
-    /** Removes settled messages: the items of the outcome without an error. */
-    public void settled(long name, int length, OperationOutcome outcome) {
+    /**
+     * The deliveries so far; null if the queue has no subscription. It is called before an operation settles some,
+     * because a returned message can be delivered again before the outcome is reported.
+     */
+    public @Nullable Earlier earlier(long name, int length) {
         OfQueue queue = find(name, length);
-        if (queue == null) {
-            return;
-        }
-        synchronized (queue) {
-            for (int i = 0; i < outcome.count(); i++) {
-                if (outcome.itemError(i) == null) {
-                    queue.remove(outcome.itemNumber(i));
-                }
-            }
-        }
+        return queue == null ? null : new Earlier(queue);
     }
 
     /** Reports changed leases: the items of the outcome without an error. */
@@ -113,6 +131,8 @@ public final class UnackedDeliveryTracker {
         private final LongObjectHashMap<Entry> entries = new LongObjectHashMap<>();
         /** Guarded by the map's entry. */
         private int holders;
+        /** That of the last entry; read without the lock. */
+        private volatile long serial;
 
         OfQueue(Bytes name) {
             this.name = name;
@@ -149,7 +169,9 @@ public final class UnackedDeliveryTracker {
             synchronized (queue) {
                 // If the message was held before, its lease has expired and it was delivered again.
                 queue.remove(id);
-                queue.entries.put(key(id), new Entry(this, delivery));
+                long serial = queue.serial + 1;
+                queue.serial = serial;
+                queue.entries.put(key(id), new Entry(this, delivery, serial));
                 own.put(key(id), delivery);
             }
         }

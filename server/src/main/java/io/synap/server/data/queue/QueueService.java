@@ -278,16 +278,17 @@ public final class QueueService {
     public OperationOutcome settle() {
         long operation = writer.end();
         byte type = EncodedOperation.type(operation);
+        var earlier =
+                access.deliveries().earlier(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         if (type == OperationType.QUEUE_EXTEND) {
             long deadline = access.now() + RawMemory.getLong(EncodedOperation.value(operation));
             access.deliveries()
                     .extended(
                             EncodedOperation.key(operation), EncodedOperation.keyLength(operation), outcome, deadline);
-        } else if (type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
+        } else if (earlier != null && type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
             // A recalled outcome is an old one: other consumers may have these messages by now.
-            access.deliveries()
-                    .settled(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), outcome);
+            earlier.settled(outcome);
         }
         return outcome;
     }

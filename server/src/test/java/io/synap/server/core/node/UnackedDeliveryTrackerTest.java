@@ -2,6 +2,9 @@ package io.synap.server.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.family.OperationOutcome;
+import io.synap.server.core.value.NativeByteString;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,5 +37,25 @@ final class UnackedDeliveryTrackerTest {
                 .extracting(UnackedDeliveryTracker.Delivery::id)
                 .hasSize(1_000)
                 .isSorted();
+    }
+
+    @Test
+    void aLateReportOfANackKeepsTheNextDelivery() {
+        UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
+        NativeByteString name = new NativeByteString().set("q");
+        UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
+        UnackedDeliveryTracker.Holder second = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
+        first.took(1, 1);
+        first.took(2, 1);
+
+        UnackedDeliveryTracker.Earlier earlier = Objects.requireNonNull(tracker.earlier(name.address(), name.length()));
+        OperationOutcome nack = new OperationOutcome();
+        nack.item(null, 1);
+        nack.item(null, 2);
+        second.took(1, 2);
+        earlier.settled(nack);
+
+        assertThat(first.close()).isEmpty();
+        assertThat(second.close()).containsExactly(new UnackedDeliveryTracker.Delivery(1, 2));
     }
 }
