@@ -326,6 +326,9 @@ final class QueueSubscription implements SubscriptionHandle {
             store.ensureLogCapacityForOperation();
             var _ = commands.settle();
             access().endBatch();
+        } catch (ShardBusyException busy) {
+            busy.whenFree(sink.loop(), () -> release(all, from));
+            return;
         } catch (WalFullException | SynapException refused) {
             LOG.debug("{} unacknowledged messages return to the queue when their leases expire", all.size() - from);
             return;

@@ -10,6 +10,7 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -27,6 +28,8 @@ import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.completion.RedriveStartListener;
 import java.time.Clock;
@@ -69,6 +72,7 @@ final class QueueSubscriptionTest {
     /** An event loop with its own way to the queues. */
     private final class Loop {
         final EventExecutor executor = new DefaultEventExecutor();
+        final ShardAccessor access = node.newAccess();
         final QueueHandlerRegistry queues;
         final SubscriptionSource source;
 
@@ -77,7 +81,7 @@ final class QueueSubscriptionTest {
             queues = RecordingSubscriptionSink.on(
                     executor,
                     () -> new QueueHandlerRegistry(
-                            node.newAccess(), LIMITS, CommandLimits.DEFAULTS, RedriveStartListener.NONE, registry));
+                            access, LIMITS, CommandLimits.DEFAULTS, RedriveStartListener.NONE, registry));
             source = queues.livePaths().getFirst().source();
         }
 
@@ -296,6 +300,25 @@ final class QueueSubscriptionTest {
     }
 
     @Test
+    void messagesOfASubscriptionThatClosesDuringAScriptReturnAfterIt() {
+        publish("a");
+        Loop loop = loops.getFirst();
+        RecordingSubscriptionSink client = loop.client(100);
+        client.open(loop.source, "{'queue':'jobs','prefetch':1,'lease_ms':600000}");
+        awaitIds(client, "1");
+        client.run(() -> loop.access.coalesceWakeUpsOn(loop.executor));
+
+        ShardAccessor script = node.newAccess();
+        script.begin(1L << HashSlots.shardOf(queue.toArray()));
+        ShardTransaction paused = script.pause();
+        client.close();
+        script.resume(paused);
+        script.commit();
+
+        Eventually.until(() -> receive(1).contains(1L));
+    }
+
+    @Test
     void aQueueThatGoesEndsItsSubscriptions() {
         publish("a");
         RecordingSubscriptionSink waiting = loops.getFirst().client(100);
@@ -376,14 +399,15 @@ final class QueueSubscriptionTest {
                 new RecordingSubscriptionSink(loop.executor, Integer.MAX_VALUE / 2, event -> {
                     for (JsonNode message : event.has("messages") ? event.get("messages") : List.of(event)) {
                         inHand.put(
-                                message.get("message_id").textValue(),
+                                message.get("receipt").textValue(),
                                 message.get("lease_deadline_ms").longValue());
                     }
                     // What the server may have given up meanwhile is in nobody's hand.
                     inHand.values().removeIf(deadline -> deadline <= System.currentTimeMillis());
                     most.accumulateAndGet(inHand.size() - prefetch, Math::max);
                     inHand.keySet()
-                            .removeIf(id -> own.nextInt(3) > 0 && settle(elsewhere, name, id, own.nextInt(4), acked));
+                            .removeIf(
+                                    each -> own.nextInt(3) > 0 && settle(elsewhere, name, each, own.nextInt(4), acked));
                 });
         client.open(
                 loop.source,
@@ -394,14 +418,15 @@ final class QueueSubscriptionTest {
 
     /** Settles one; true when it is in nobody's hand any more, be it because its lease had ended. */
     private static boolean settle(
-            QueueService commands, NativeByteString queue, String id, int how, Set<String> acked) {
+            QueueService commands, NativeByteString queue, String receipt, int how, Set<String> acked) {
         commands.access().tick();
         if (how == 0) {
             commands.beginNack(queue, 0, null);
         } else {
             commands.beginAck(queue);
         }
-        commands.addDelivery(Long.parseLong(id), 0);
+        String id = receipt.substring(0, receipt.indexOf('-'));
+        commands.addDelivery(Long.parseLong(id), Integer.parseInt(receipt.substring(id.length() + 1)));
         var outcome = commands.settle();
         if (how > 0 && outcome.itemError(0) == null) {
             acked.add(id);
