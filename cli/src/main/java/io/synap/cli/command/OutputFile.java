@@ -1,6 +1,13 @@
 package io.synap.cli.command;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.BufferedOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
@@ -11,15 +18,18 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
  * Replaces a file only when its content is complete, so that a failed command leaves the previous one. The file keeps
- * its permissions. A pipe, a device and a file in a read-only directory are written in place. Stateless.
+ * its owner, group and permissions; other hard links keep the previous content. A pipe, a device and a file in a
+ * read-only directory are written in place. A file descriptor is appended to. Stateless.
  */
 public final class OutputFile {
     /** The permissions of a file that is created, before the umask. */
@@ -32,6 +42,14 @@ public final class OutputFile {
         Access(String permissions) {
             this.permissions = permissions;
         }
+
+        private FileAttribute<?>[] attributes(Path file) {
+            return file.getFileSystem().supportedFileAttributeViews().contains("posix")
+                    ? new FileAttribute<?>[] {
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+                    }
+                    : new FileAttribute<?>[0];
+        }
     }
 
     /** Writes the content, and leaves the stream open. */
@@ -40,13 +58,40 @@ public final class OutputFile {
         T writeTo(OutputStream out) throws IOException;
     }
 
+    private static final Path DESCRIPTORS = Path.of("/dev/fd");
+    private static final int LINKS_MAX = 40;
+
     private OutputFile() {}
+
+    /** Whether the path names a file descriptor of this process, as {@code /dev/stdout} does. */
+    public static boolean isDescriptor(Path given) throws IOException {
+        return descriptor(given).isPresent();
+    }
+
+    private static Optional<Path> descriptor(Path given) throws IOException {
+        Path path = given.toAbsolutePath();
+        for (int links = 0; links < LINKS_MAX && Files.isDirectory(DESCRIPTORS) && Files.exists(path); links++) {
+            Path folder = path.getParent();
+            if (folder != null && Files.isSameFile(folder, DESCRIPTORS)) {
+                return Optional.of(path);
+            }
+            if (!Files.isSymbolicLink(path)) {
+                break;
+            }
+            path = path.resolveSibling(Files.readSymbolicLink(path));
+        }
+        return Optional.empty();
+    }
 
     /** Returns the result of the content. */
     public static <T> T write(Path given, Access access, Content<T> content) throws IOException {
+        Optional<Path> descriptor = descriptor(given);
+        if (descriptor.isPresent()) {
+            return append(descriptor.get(), content);
+        }
         boolean isFile = Files.isRegularFile(given);
         if (!isFile && Files.exists(given, LinkOption.NOFOLLOW_LINKS)) {
-            return writeInPlace(given, content);
+            return writeInPlace(given, access, content);
         }
         Path file = isFile ? given.toRealPath() : given.toAbsolutePath();
         Path folder = Objects.requireNonNull(file.getParent());
@@ -54,54 +99,74 @@ public final class OutputFile {
             throw new NoSuchFileException(folder.toString());
         }
         if (!Files.isWritable(folder) || (isFile && !Files.isWritable(file))) {
-            return writeInPlace(given, content);
+            return writeInPlace(given, access, content);
         }
-        Path part = createPart(folder, file, access);
+        Path part = Files.createTempFile(folder, ".synap-", ".part", (isFile ? Access.OWNER : access).attributes(file));
         part.toFile().deleteOnExit();
         try {
             T result;
-            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+            try (FileChannel channel = FileChannel.open(part, WRITE)) {
                 OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
                 result = content.writeTo(out);
                 out.flush();
                 channel.force(true);
             }
-            move(part, file);
+            move(part, file, access);
             return result;
         } finally {
             Files.deleteIfExists(part);
         }
     }
 
-    private static <T> T writeInPlace(Path file, Content<T> content) throws IOException {
-        try (OutputStream out = Files.newOutputStream(file)) {
+    private static <T> T append(Path descriptor, Content<T> content) throws IOException {
+        if (descriptor.endsWith("1")) {
+            // If it were opened again, the shell's next write would start at the earlier offset.
+            return content.writeTo(new FileOutputStream(FileDescriptor.out));
+        }
+        try (OutputStream out = Files.newOutputStream(descriptor, APPEND)) {
             return content.writeTo(out);
         }
     }
 
-    private static Path createPart(Path folder, Path file, Access access) throws IOException {
-        if (!folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            return Files.createTempFile(folder, ".synap-", ".part");
+    private static <T> T writeInPlace(Path file, Access access, Content<T> content) throws IOException {
+        try (OutputStream out = Channels.newOutputStream(
+                Files.newByteChannel(file, Set.of(CREATE, WRITE, TRUNCATE_EXISTING), access.attributes(file)))) {
+            return content.writeTo(out);
         }
-        boolean exists = Files.exists(file);
-        Set<PosixFilePermission> permissions =
-                exists ? Files.getPosixFilePermissions(file) : PosixFilePermissions.fromString(access.permissions);
-        Path part = Files.createTempFile(folder, ".synap-", ".part", PosixFilePermissions.asFileAttribute(permissions));
-        if (exists && !Files.getPosixFilePermissions(part).equals(permissions)) {
-            Files.setPosixFilePermissions(part, permissions);
-        }
-        return part;
     }
 
-    private static void move(Path part, Path file) throws IOException {
+    private static void move(Path part, Path file, Access access) throws IOException {
         try {
+            if (Files.exists(file)) {
+                copyAttributes(file, part);
+            }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (FileSystemException refused) {
             if (!Files.isRegularFile(file)) {
                 throw refused;
             }
-            // A bind mount, or another user's file in a sticky directory, can be written but not replaced.
-            var _ = writeInPlace(file, out -> Files.copy(part, out));
+            // A bind mount, or another user's file, can be written but not replaced.
+            var _ = writeInPlace(file, access, out -> Files.copy(part, out));
+        }
+    }
+
+    private static void copyAttributes(Path file, Path part) throws IOException {
+        PosixFileAttributeView view =
+                Files.getFileAttributeView(part, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        if (view == null) {
+            return;
+        }
+        PosixFileAttributes wanted = Files.readAttributes(file, PosixFileAttributes.class);
+        PosixFileAttributes present = view.readAttributes();
+        // Some file systems refuse each of these calls, also if it changes nothing.
+        if (!present.group().equals(wanted.group())) {
+            view.setGroup(wanted.group());
+        }
+        if (!present.permissions().equals(wanted.permissions())) {
+            view.setPermissions(wanted.permissions());
+        }
+        if (!present.owner().equals(wanted.owner())) {
+            view.setOwner(wanted.owner());
         }
     }
 }

@@ -71,7 +71,7 @@ final class LogExportCliCommand {
         }
         long bytes = OutputFile.write(file, OutputFile.Access.OWNER, out -> download(run, path, out));
         // The target can be standard output under another name.
-        if (Files.isRegularFile(file)) {
+        if (Files.isRegularFile(file) && !OutputFile.isDescriptor(file)) {
             run.output()
                     .done(
                             new CliResultBuilder()

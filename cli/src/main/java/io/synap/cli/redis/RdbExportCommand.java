@@ -3,6 +3,7 @@ package io.synap.cli.redis;
 import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.OutputFile;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
@@ -34,13 +35,16 @@ public final class RdbExportCommand {
     }
 
     private static int run(CliInvocation run) throws IOException {
-        Path file = run.get(FILE).toAbsolutePath();
+        Path given = run.get(FILE);
+        Path file =
+                Files.isSymbolicLink(given) && Files.isRegularFile(given) ? given.toRealPath() : given.toAbsolutePath();
         Path folder = file.resolveSibling(".");
-        if (run.get(FILE).toString().equals("-")
+        if (given.toString().equals("-")
+                || OutputFile.isDescriptor(given)
                 || (Files.exists(file) && !Files.isRegularFile(file))
                 || !Files.isDirectory(folder)
                 || !Files.isWritable(folder)) {
-            throw new IllegalArgumentException("'" + run.get(FILE) + "' is not a file in a writable directory");
+            throw new IllegalArgumentException("'" + given + "' is not a file in a writable directory");
         }
         try (RedisNodeConnections nodes = RedisImportCommand.connect(run, ConfigAndSlowlogCliCommands.address(run))) {
             Path partial = Files.createTempFile(folder, "synap-export-", ".tmp");

@@ -6,6 +6,7 @@ import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.process.FaultProxy;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -138,6 +139,17 @@ final class RdbExportTest extends RedisMigrationFixture {
                         .filter(path -> path.equals(folder) || path.toString().contains("synap-export-"))
                         .map(path -> path.equals(folder) ? "directory" : "file"))
                 .endsWith("file", "directory");
+    }
+
+    @Test
+    void aSymbolicLinkIsNotReplaced() throws IOException {
+        startSynap();
+        Path target = Files.writeString(folder.resolve("target"), "old");
+        Path link = Files.createSymbolicLink(folder.resolve("dump.rdb"), target);
+
+        assertThat(export()).endsWith("[0]");
+        assertThat(link).isSymbolicLink();
+        assertThat(target).content(StandardCharsets.ISO_8859_1).startsWith("REDIS");
     }
 
     @Test
