@@ -8,12 +8,14 @@ import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.HashSet;
@@ -22,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -163,6 +166,22 @@ final class BackupTest {
             BackupCreator.create(node.persistence(), files, TARGET);
         }
         assertThat(restore().sequences().total()).isEqualTo(1);
+    }
+
+    /** Without -r, rm leaves folders. The next start would apply their content to the restored data. */
+    @ParameterizedTest
+    @ValueSource(strings = {"incoming/COMPLETE", "consensus/log"})
+    void nothingIsRestoredBesideTheRestOfEarlierData(String rest, @TempDir Path folder) throws IOException {
+        DiskFileStore disk = new DiskFileStore();
+        Path data = folder.resolve("data");
+        new TestNode(folder.resolve("backup"), disk, TestNode.options(FsyncPolicy.OS), 1).close();
+        Files.createDirectories(data.resolve(rest).getParent());
+        Files.createFile(data.resolve(rest));
+
+        assertThatThrownBy(() ->
+                        BackupRestorer.restore(folder.resolve("backup"), data, disk, Clock.systemUTC(), new Random(1)))
+                .hasMessageContaining("is not empty");
+        assertThat(data.resolve("MANIFEST")).doesNotExist();
     }
 
     @Test

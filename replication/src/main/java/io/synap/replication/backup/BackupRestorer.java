@@ -3,8 +3,10 @@ package io.synap.replication.backup;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
@@ -32,6 +34,10 @@ public final class BackupRestorer {
         List<Long> segments = WalSegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {
+            if (AppliedIndex.isMember(directory) || FullSyncReceiver.isComplete(files, directory)) {
+                throw new IOException(directory
+                        + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
+            }
             return new BackupCopyJob(files, backup, directory).run(restored, segments, content.end());
         }
     }

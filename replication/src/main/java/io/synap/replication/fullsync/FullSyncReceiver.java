@@ -160,7 +160,8 @@ public final class FullSyncReceiver implements Closeable {
         }
     }
 
-    static boolean isComplete(FileStore files, Path directory) throws IOException {
+    /** Whether the next start replaces the data of the directory. */
+    public static boolean isComplete(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(FOLDER);
         return files.exists(folder.resolve(COMPLETE)) || files.exists(folder.resolve(MOVING));
     }
