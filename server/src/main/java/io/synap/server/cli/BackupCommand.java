@@ -205,10 +205,9 @@ final class BackupCommand implements Callable<Integer> {
             }
         }
         Path all = folder.resolveSibling("");
-        try (var others = Files.list(all)) {
-            if (others.findAny().isEmpty()) {
-                Files.delete(all);
-            }
+        if (!Files.isSymbolicLink(all)) {
+            // It stays if it has other backups, or is a mount point.
+            var _ = all.toFile().delete();
         }
     }
 }

@@ -78,6 +78,16 @@ final class CliWithRunningServerTest {
         assertThat(folder.resolve("served/backups")).doesNotExist();
     }
 
+    @Test
+    void aBackupKeepsALinkToAnotherDisk() throws IOException {
+        Path link = Files.createSymbolicLink(
+                folder.resolve("served/backups"), Files.createDirectory(folder.resolve("disk")));
+        try (Closeable _ = () -> Files.deleteIfExists(link)) {
+            assertThat(backup("over-link", "served", ports.get(0))).isEmpty();
+            assertThat(link).isSymbolicLink().isEmptyDirectory();
+        }
+    }
+
     /** The message of the failure; empty if there is none. */
     private static String backup(String target, String data, String port) {
         AtomicReference<String> message = new AtomicReference<>("");
