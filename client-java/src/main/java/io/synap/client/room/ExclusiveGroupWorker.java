@@ -147,12 +147,15 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             awaitCommits(joined);
             Map<Integer, Long> committed = committed();
             boolean others = place.epoch().isEmpty() && followed != 0 && place.generation() != followed + 1;
-            Predicate<Integer> isStale = partition -> others || commits.isReset(partition, committed.get(partition));
-            stop(run -> isStale.test(run.partition()), true);
-            all().stream().filter(run -> isStale.test(run.partition())).forEach(PartitionProcessor::abandon);
+            // Decided once, because the late answer to a commit changes it.
+            Set<Integer> stale = new HashSet<>(place.revoked());
+            all().forEach(run -> stale.add(run.partition()));
+            stale.removeIf(partition -> !others && !commits.isReset(partition, committed.get(partition)));
+            stop(run -> stale.contains(run.partition()), true);
+            all().stream().filter(run -> stale.contains(run.partition())).forEach(PartitionProcessor::abandon);
             stop(run -> !place.has(run.partition()), false);
             Set<Integer> continuing = continuing(place);
-            continuing.removeIf(isStale);
+            continuing.removeAll(stale);
             commits.start(place.assignment(), continuing);
             followed = place.generation();
         }
