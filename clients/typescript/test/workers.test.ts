@@ -97,7 +97,7 @@ describe.each(['queue', 'group'] as const)('a worker of a %s', (kind) => {
 
   test('retries the work of a hung handler, also with one place', async () => {
     const synap = client();
-    // On a slow machine further leases can expire.
+    // After a stall of 400 ms the lease expires, and the nack of the hung handler fails the second delivery.
     const source = await SOURCES[kind](synap, 1, { ...SETTINGS, maxDeliveries: 1_000 });
     const [signals, errors] = [[] as AbortSignal[], [] as string[]];
     const handler = (_: number, signal: AbortSignal) => signals.push(signal) === 1 && gate().opened;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.alerting.AlertFixture;
 import io.synap.server.process.FaultProxy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,16 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Commands whose connection, proxy or receiver fails. */
 @Timeout(120)
 class CliFailuresTest {
-    private static final LogServerFixture SERVER = LogServerFixture.start("logs.webhook_hosts=[127.0.0.1]");
+    private static final LogServerFixture SERVER = LogServerFixture.shared();
 
     private final FaultProxy proxy = new FaultProxy(SERVER.port());
     private final CliTranscriptRunner shell = new CliTranscriptRunner(proxy.port());
     private final String project = SERVER.newProject();
-
-    @AfterAll
-    static void stop() {
-        SERVER.close();
-    }
 
     @AfterEach
     void disconnect() throws IOException {
@@ -117,13 +112,14 @@ class CliFailuresTest {
     @Test
     void failedTestOfAChannelHasExitCodeOne() throws IOException {
         HttpServer receiver = answering(500);
-        try {
+        try (AlertFixture alerts = new AlertFixture();
+                CliTranscriptRunner direct = new CliTranscriptRunner(AlertFixture.SERVER.port())) {
             String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
-            assertThat(shell.run("logs alerts channels create " + project + " hook --type slack --url " + url, ""))
+            assertThat(direct.run("logs alerts channels create " + alerts.id + " hook --type slack --url " + url, ""))
                     .isEqualTo("OK\n");
 
             Eventually.until(() -> {
-                String printed = shell.run("logs alerts channels test " + project + " hook", "");
+                String printed = direct.run("logs alerts channels test " + alerts.id + " hook", "");
                 assertThat(printed.endsWith("[1]\n")).as(printed).isEqualTo(printed.contains("failed"));
                 return printed.contains("failed");
             });
