@@ -41,6 +41,9 @@ public interface Authenticator {
     /** The user that stands for a key or a token, where a client can only send a name and a password. */
     String DEFAULT_USER = "default";
 
+    /** Far more than any valid name, password, key or token has. A login keeps its credentials outside the memory for requests. */
+    int CREDENTIAL_BYTES_MAX = 16 * 1024;
+
     /** Whether the password of this user is a key or a token; so it is without a name, too. */
     static boolean isDefaultUser(String user) {
         return user.isEmpty() || user.equals(DEFAULT_USER);

@@ -20,6 +20,7 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -273,12 +274,22 @@ final class WebSocketCommandCall extends WebSocketCall {
         return true;
     }
 
+    /** A member keeps the request for other nodes, and the verification of a password keeps it after a disconnect. */
+    private void checkLoginSize() {
+        if (encoded().length > Authenticator.CREDENTIAL_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "a login has at most " + Authenticator.CREDENTIAL_BYTES_MAX + " bytes");
+        }
+    }
+
     private void execute() {
         String command = request.command();
         if (command.isEmpty()) {
             throw JsonObjectReader.invalid("field 'command' is missing or not a string");
         }
-        if (hookSession() != null && !command.equals("connection.auth")) {
+        if (command.equals("connection.auth")) {
+            checkLoginSize();
+        } else if (hookSession() != null) {
             connect();
         }
         CommandExecutor commands = connection.loop().commands();

@@ -88,11 +88,12 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
             throw new SynapException(ErrorCode.MALFORMED, "a JSON object is expected");
         }
         JsonNode command = envelope.get("command");
+        String name = command != null && command.isTextual() ? command.textValue() : "";
         Request request = new JsonRequest(
                 CommandEnvelope.requestId(envelope.get("request_id")),
-                command != null && command.isTextual() ? command.textValue() : "",
+                name,
                 JsonObjectReader.of(envelope),
-                keepsText ? message : NO_TEXT);
+                keepsText || name.equals("connection.auth") ? message : NO_TEXT);
         return new Message(IdempotencySessionId.NONE, List.of(request));
     }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Accepts every key at once, and a password when the test says so. For one connection. Thread-safe. */
 public final class DelayedAuthenticator implements Authenticator {
-    private final CompletableFuture<Void> asked = new CompletableFuture<>();
+    private final CompletableFuture<Integer> asked = new CompletableFuture<>();
     private final CompletableFuture<ClientIdentity> verified = new CompletableFuture<>();
     private final AtomicLong looks = new AtomicLong();
     private final Client guest = new Client("", EffectivePermissions.NONE);
@@ -39,6 +39,11 @@ public final class DelayedAuthenticator implements Authenticator {
         public boolean isValid() {
             return !user.isEmpty();
         }
+    }
+
+    /** Waits for a password, and returns its length with that of the name. */
+    public int waitingCharacters() {
+        return asked.join();
     }
 
     /** Waits for a password, and accepts it after an action. */
@@ -74,7 +79,7 @@ public final class DelayedAuthenticator implements Authenticator {
 
     @Override
     public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-        asked.complete(null);
+        asked.complete(user.length() + password.length());
         return verified;
     }
 }

@@ -85,6 +85,18 @@ class WebSocketLoginTest {
     }
 
     @Test
+    void aLoginMustBeShortBecauseItOutlastsItsRequest() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            String login = "{'token':'" + key + "','note':'%s'}";
+            assertThat(client.ask("connection.auth", login.formatted("x".repeat(20_000))))
+                    .contains("LIMIT_REACHED");
+            assertThat(ask(client, GET)).contains("UNAUTHENTICATED");
+            assertThat(client.ask("connection.auth", login.formatted("x".repeat(10_000))))
+                    .contains("'success':true");
+        }
+    }
+
+    @Test
     void aTokenIsRenewedOnTheOpenConnection() throws IOException {
         String late = lab.token("berta");
         try (RawWebSocketClient renewed = RawWebSocketClient.open(server, "/ws?access_token=" + late);

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ReplicationRole;
@@ -19,6 +20,7 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -60,11 +62,18 @@ final class RespAuthCommands {
                 if (authenticator.guest().isValid()) {
                     throw RespCommandContext.error(NO_PASSWORD);
                 }
-                login(call, Authenticator.DEFAULT_USER, call.utf8(1), RespReplyEncoder::ok);
+                login(call, Authenticator.DEFAULT_USER, credential(call, 1), RespReplyEncoder::ok);
             }
-            case 3 -> login(call, call.utf8(1), call.utf8(2), RespReplyEncoder::ok);
+            case 3 -> login(call, credential(call, 1), credential(call, 2), RespReplyEncoder::ok);
             default -> throw RespCommandContext.syntax();
         }
+    }
+
+    /** A name or a password. One that is too long to be valid is truncated, and then refused and audited like any wrong one. */
+    private static String credential(RespCommandContext call, int index) {
+        call.arguments().countCopy(index);
+        int length = Math.min(call.length(index), Authenticator.CREDENTIAL_BYTES_MAX);
+        return new String(RawMemory.toArray(call.address(index), length), StandardCharsets.UTF_8);
     }
 
     /**
@@ -163,7 +172,7 @@ final class RespAuthCommands {
         HelloOptions greeting = new HelloOptions(
                 client, version == 3, name, call.connection().loop().node().role());
         if (credentials > 0) {
-            login(call, call.utf8(credentials), call.utf8(credentials + 1), greeting::write);
+            login(call, credential(call, credentials), credential(call, credentials + 1), greeting::write);
         } else if (client.identity().isValid()) {
             greeting.write(call.reply());
         } else {
