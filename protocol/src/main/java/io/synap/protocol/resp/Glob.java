@@ -2,23 +2,75 @@ package io.synap.protocol.resp;
 
 import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
 
 /**
  * A pattern as in Redis' KEYS: {@code ?} matches one byte, {@code *} any number, {@code [a-z]}, {@code [^a]}, and a
  * backslash escapes the next character. Immutable, thread-safe.
  *
  * <p>After a mismatch only the last star is tried again: whatever an earlier star could match in addition, the last one
- * can match too. So the time is at most pattern length times text length, however many stars there are.
+ * can match too. So the time is at most pattern length times text length, however many stars there are. A long
+ * pattern is shortened first, so that a short text never takes long.
  */
 public final class Glob {
+    /** The length of a negated class that lists every byte with an escape. */
+    private static final int CLASS_BYTES_MAX = 3 + 2 * 256;
+
     private final byte[] pattern;
     private final boolean everything;
 
     public Glob(byte[] pattern) {
-        this.pattern = pattern.clone();
+        this.pattern = pattern.length <= CLASS_BYTES_MAX ? pattern.clone() : shortened(pattern);
         this.everything = pattern.length == 1 && pattern[0] == '*';
+    }
+
+    /** The same pattern without repeated stars, and without repeated members in its long classes. */
+    private static byte[] shortened(byte[] pattern) {
+        ByteBuffer out = ByteBuffer.allocate(pattern.length);
+        for (int at = 0; at < pattern.length; ) {
+            if (pattern[at] == '[') {
+                at = copyClass(pattern, at, out);
+                continue;
+            }
+            byte first = pattern[at++];
+            out.put(first);
+            if (first == '\\' && at < pattern.length) {
+                out.put(pattern[at++]);
+            }
+            while (first == '*' && at < pattern.length && pattern[at] == '*') {
+                at++;
+            }
+        }
+        return Arrays.copyOf(out.array(), out.position());
+    }
+
+    /** Reads a class as {@link #oneOf} does, and returns the position after it. */
+    private static int copyClass(byte[] pattern, int bracket, ByteBuffer out) {
+        int members = bracket + (bracket + 1 < pattern.length && pattern[bracket + 1] == '^' ? 2 : 1);
+        BitSet listed = new BitSet(256);
+        int at = members;
+        for (; at < pattern.length && pattern[at] != ']'; at++) {
+            byte first = pattern[at];
+            if (first == '\\' && at + 1 < pattern.length) {
+                first = pattern[++at];
+            } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
+                at += 2;
+            }
+            listed.set(
+                    Math.min(first, pattern[at]) - Byte.MIN_VALUE, Math.max(first, pattern[at]) - Byte.MIN_VALUE + 1);
+        }
+        int end = Math.min(at + 1, pattern.length);
+        if (end - bracket <= CLASS_BYTES_MAX) {
+            out.put(pattern, bracket, end - bracket);
+        } else {
+            out.put(pattern, bracket, members - bracket);
+            listed.stream().forEach(each -> out.put((byte) '\\').put((byte) (each + Byte.MIN_VALUE)));
+            out.put((byte) ']');
+        }
+        return end;
     }
 
     /** Whether stars are its only special characters. */

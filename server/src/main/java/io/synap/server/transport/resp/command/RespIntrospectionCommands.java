@@ -276,7 +276,8 @@ final class RespIntrospectionCommands {
             return each -> glob.matches(each.name());
         }
         if (call.is(3, "ACLCAT")) {
-            return each -> categories(each.spec()).contains("@" + value);
+            String category = "@" + value;
+            return each -> categories(each.spec()).contains(category);
         }
         if (call.is(3, "MODULE")) {
             return _ -> false;
