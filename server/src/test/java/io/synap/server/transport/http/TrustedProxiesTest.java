@@ -95,6 +95,18 @@ final class TrustedProxiesTest {
     }
 
     @Test
+    void aLongQuotedValueDoesNotOverflowTheStack() throws IOException {
+        String header = "Forwarded: by=\"" + "a".repeat(15_000) + "\";for=192.0.2.7";
+        assertThat(get(server, "/api/v1/clients", header)).contains("\"addr\":\"192.0.2.7\"");
+    }
+
+    @Test
+    void aHostWithManyLabelsDoesNotOverflowTheStack() throws IOException {
+        assertThat(get(direct, "/health", "Host: " + "a.".repeat(7_500) + "synap.svc"))
+                .startsWith("HTTP/1.1 200");
+    }
+
+    @Test
     void aProxyNamesTheHostAndProtocolThatThePageHasUsed() throws IOException {
         String page = "Origin: https://synap.example.com | ";
         String proxy = "X-Forwarded-Proto: https | X-Forwarded-Host: ";

@@ -23,7 +23,8 @@ public final class CorsOriginGuard {
     public static final String LOOPBACK = "loopback";
 
     private static final String LOCAL_DOMAIN = ".localhost";
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+)*");
+    /** Possessive, because the group needs stack for each label otherwise. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]++(?:\\.[A-Za-z0-9_-]++)*+");
 
     private final boolean loopback;
     private final List<String> origins;

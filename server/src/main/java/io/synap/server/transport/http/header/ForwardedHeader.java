@@ -12,9 +12,12 @@ import java.util.regex.Pattern;
 
 /** Parses the header {@code Forwarded} (RFC 7239). Stateless. */
 final class ForwardedHeader {
-    /** A name, a value that may be quoted, and what follows: another pair, another element, or the end. */
+    /**
+     * A name, a value that may be quoted, and what follows: another pair, another element, or the end. The repeated group is
+     * possessive, because it needs stack for each character otherwise.
+     */
     private static final Pattern PAIR = Pattern.compile("\\s*([!#$%&'*+.^_`|~0-9A-Za-z-]+)="
-            + "(?:([!#$%&'*+.^_`|~0-9A-Za-z-]+)|\"((?:[^\"\\\\]|\\\\.)*)\")\\s*([;,]|$)");
+            + "(?:([!#$%&'*+.^_`|~0-9A-Za-z-]+)|\"((?:[^\"\\\\]|\\\\.)*+)\")\\s*([;,]|$)");
 
     private ForwardedHeader() {}
 
@@ -30,7 +33,7 @@ final class ForwardedHeader {
         int at = 0;
         boolean more = true;
         while (more) {
-            if (!pair.find(at) || pair.start() != at) {
+            if (!pair.region(at, value.length()).lookingAt()) {
                 throw malformed();
             }
             String text = pair.group(2) == null ? pair.group(3).replaceAll("\\\\(.)", "$1") : pair.group(2);
