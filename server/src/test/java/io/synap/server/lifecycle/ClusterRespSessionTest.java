@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.process.RespClient;
@@ -75,6 +76,26 @@ class ClusterRespSessionTest {
         call(reader, "PUBLISH __keyspace@0__:absent end");
         assertThat(onFollower.receive()).asString().endsWith("keymiss]");
         assertThat(onFollower.receive()).asString().endsWith("end]");
+    }
+
+    @Test
+    void aRequestThatIsKeptForTheNextLeaderCountsInTheMemoryOfWaitingCommands() throws IOException {
+        RespClient observer = connect(cluster.leader(), "XGROUP CREATE padded g $ MKSTREAM");
+        String read = "XREADGROUP GROUP " + "x".repeat(12 << 20) + " c GROUP g c BLOCK %d STREAMS padded >";
+        for (int waiting = 1; waiting <= 2; waiting++) {
+            RespClient reader = connect(cluster.leader());
+            reader.send(read.formatted(0).split(" ", -1));
+            reader.flush();
+            String info;
+            do {
+                info = call(observer, "INFO clients");
+            } while (!info.contains("blocked_clients:" + waiting));
+        }
+
+        String third = call(connect(cluster.leader()), read.formatted(1));
+
+        call(observer, "DEL padded");
+        assertThat(third).contains("ErrorReply", ErrorCode.OVERLOADED.message());
     }
 
     @Test

@@ -36,7 +36,7 @@ final class LongPoll {
             Attempt attempt) {
         this.attempt = attempt;
         this.reply = reply;
-        this.waiter = waiters.add(kind, 0, reply.isOnSortedSets(), names, loop, this::tryNow);
+        this.waiter = waiters.add(kind, 0, reply.isOnSortedSets(), names, 0, loop, this::tryNow);
     }
 
     /** Starts to wait. The reply may be complete immediately. */

@@ -144,24 +144,27 @@ public final class BlockedClientRegistry {
      * @throws SynapException OVERLOADED if the waiters use too much memory
      */
     public Waiter add(DataTypeStore.Kind kind, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
-        return add(kind, 0, false, names, loop, attempt);
+        return add(kind, 0, false, names, 0, loop, attempt);
     }
 
     /**
      * As {@link #add(DataTypeStore.Kind, List, Executor, BooleanSupplier)}, for names in a database.
      *
      * @param sorted whether it waits for keys to be sorted sets, not lists
+     * @param keptBytes the heap that the caller keeps while it waits
      */
     public Waiter add(
             DataTypeStore.Kind kind,
             int database,
             boolean sorted,
             List<byte[]> names,
+            long keptBytes,
             Executor loop,
             BooleanSupplier attempt) {
-        long more = names.stream()
-                .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length)
-                .sum();
+        long more = keptBytes
+                + names.stream()
+                        .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length)
+                        .sum();
         if (bytes.addAndGet(more) > BYTES_MAX) {
             bytes.addAndGet(-more);
             throw LimitHitCounter.WAITING_REQUESTS.refuses(new SynapException(ErrorCode.OVERLOADED));

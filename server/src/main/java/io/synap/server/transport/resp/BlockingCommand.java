@@ -70,7 +70,8 @@ public final class BlockingCommand {
             }
         };
         int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
-        this.waiter = access.waiters().add(kind, access.database(), sorted, names, eventLoop, this::wake);
+        int keptBytes = request == null ? 0 : request.length;
+        this.waiter = access.waiters().add(kind, access.database(), sorted, names, keptBytes, eventLoop, this::wake);
         this.awaited = names.stream()
                 .map(name -> new SuspendedCommand.Awaited(database, Bytes.of(name)))
                 .toList();
