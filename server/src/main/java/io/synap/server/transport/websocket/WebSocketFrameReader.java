@@ -190,7 +190,7 @@ final class WebSocketFrameReader {
             compressed = (first & WebSocketFrameHeader.RSV1) != 0;
             text = Utf8.ACCEPT;
         }
-        if (size + length > messageBytesMax) {
+        if (length > messageBytesMax - size) {
             throw new WebSocketProtocolException(
                     CloseCode.TOO_BIG, "larger than " + messageBytesMax + " bytes (websocket.message_bytes_max)");
         }

@@ -165,6 +165,15 @@ final class WebSocketFramesTest {
     }
 
     @Test
+    void theLargestLengthOfAFragmentIs1009Too() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
+            client.send(TEXT, utf8("a part"));
+            byte[] said = {(byte) (FIN | CONTINUATION), -1, 0x7f, -1, -1, -1, -1, -1, -1, -1, 1, 2, 3, 4};
+            assertThat(client.raw(said).readClose()).isEqualTo(1009);
+        }
+    }
+
+    @Test
     void binaryMessagesNeedTheirSubprotocol() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.send(FIN | BINARY, NOTHING).readClose()).isEqualTo(1003);
