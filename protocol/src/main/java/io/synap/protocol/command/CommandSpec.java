@@ -270,6 +270,11 @@ public final class CommandSpec {
         return has(CommandTrait.RETURNS_DATA);
     }
 
+    /** Whether it delivers messages of a queue, or events of a group, to a consumer. */
+    public boolean receives() {
+        return writes() && returnsData() && (family == CommandFamily.QUEUE || family == CommandFamily.STREAM);
+    }
+
     /** Whether it changes what is stored. */
     public boolean writes() {
         return flags.contains(RedisCommandFlag.WRITE) || permission == Permission.CONFIGURE;

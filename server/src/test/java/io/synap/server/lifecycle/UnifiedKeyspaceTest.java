@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rooms as keys in a whole server: beside named commands, with rights, and after a restart. */
 class UnifiedKeyspaceTest {
@@ -177,6 +178,30 @@ class UnifiedKeyspaceTest {
         start();
         call("SELECT 3");
         assertThat(call("PEXPIRETIME room")).isEqualTo("4000000000000");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"direct", "script", "json"})
+    void aRefusedReceiveDoesNotStopTheAcknowledgementInItsTransaction(String room) throws Exception {
+        call("XADD " + room + " 1-1 f v");
+        call("XADD " + room + " 2-1 f v");
+        http("PUT /streams/" + room + "/groups/g {\"from\":\"first\",\"pending_max\":1}");
+        String read = "XREADGROUP GROUP g c STREAMS " + room + " >";
+        String ack = "XACK " + room + " g 1-1";
+        call(read);
+
+        if (room.equals("json")) {
+            String step = "{\"command\":\"redis.call\",\"payload\":{\"args\":[\"%s\"]}}";
+            String steps = step.formatted(read.replace(" ", "\",\"")) + "," + step.formatted(ack.replace(" ", "\",\""));
+            assertThat(http("POST /transactions {\"commands\":[" + steps + "]}").toString())
+                    .contains("pending_max");
+        } else {
+            call("MULTI");
+            call((room.equals("script") ? "EVAL redis.call(unpack(ARGV)) 0 " : "") + read);
+            call(ack);
+            assertThat(call("EXEC")).contains("pending_max");
+        }
+        assertThat(call(read)).contains("2-1");
     }
 
     @Test

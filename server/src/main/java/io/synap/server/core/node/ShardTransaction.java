@@ -173,9 +173,14 @@ public final class ShardTransaction {
     /**
      * Notes an error in the present step. If it {@link ErrorCode#isCapacityRefusal}, the writes of later steps get it too. A script
      * that catches it can still put back what it has removed.
+     *
+     * @param ofReceive whether a receive was refused. That loses nothing, and a later acknowledgement can end the cause
      */
-    public void noteError(SynapException error) {
-        if (continuesAfterErrors && refusal == null && error.code().isCapacityRefusal()) {
+    public void noteError(SynapException error, boolean ofReceive) {
+        if (continuesAfterErrors
+                && !ofReceive
+                && refusal == null
+                && error.code().isCapacityRefusal()) {
             // A copy, because some subclasses would make the caller repeat the transaction.
             refusal = new SynapException(error.code(), String.valueOf(error.getMessage()));
         }

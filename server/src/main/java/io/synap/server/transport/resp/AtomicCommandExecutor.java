@@ -102,6 +102,11 @@ public final class AtomicCommandExecutor {
         return depth > 0;
     }
 
+    /** Passes an error reply to the innermost command. */
+    void noteError(SynapException error) {
+        (depth == 0 ? loop.call() : calls.get(depth - 1)).noteError(error);
+    }
+
     /** Whether the reply of the command is for a script. */
     public boolean isCapturing() {
         return isCapturing;

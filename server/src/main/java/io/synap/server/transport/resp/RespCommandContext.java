@@ -39,6 +39,7 @@ public final class RespCommandContext {
     private @Nullable RespCaller caller;
     private String name = "";
     private boolean atomic;
+    private boolean receives;
     private boolean postponed;
     private @Nullable SlicedCommandProgress progress;
     private BlockedClientRegistry.@Nullable Waiter waiter;
@@ -82,12 +83,18 @@ public final class RespCommandContext {
         name = commandName;
         postponed = false;
         atomic = access().isInTransaction();
+        receives = atomic && command.spec().receives();
         waiter = null;
         progress = atomic ? null : from.progress();
         missed = false;
         named = 0;
         from.client().executing(commandName);
         loop.scope().refresh(from.client());
+    }
+
+    /** Tells the transaction of an error reply of this command. */
+    void noteError(SynapException error) {
+        access.transaction().noteError(error, receives);
     }
 
     /** A call for the commands within this one. */

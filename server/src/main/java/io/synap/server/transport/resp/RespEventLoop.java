@@ -90,12 +90,12 @@ public final class RespEventLoop {
         this.reply = new RespReplyEncoder(allocator, new ReplySizeLimit(access, tunnels != null));
         reply.limit(settings.outputBytesMax());
         reply.countErrorsIn(counts, metrics);
-        reply.onError(error -> access.transaction().noteError(error));
         this.fastPath = new FastPath(access, shared.control(), commands, reply, metrics, counts, settings);
         this.parsers = new RespParserPool(settings.limits());
         this.slow = new SlowCommandTimer(shared, settings.limits(), counts);
         this.call = new RespCommandContext(this, reply);
         this.atomic = new AtomicCommandExecutor(this, reply);
+        reply.onError(atomic::noteError);
         this.dispatcher = new RespCommandDispatcher(this, commands, call);
         shared.handlers().register(this);
         commands.requireComplete();

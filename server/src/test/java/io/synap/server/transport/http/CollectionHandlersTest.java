@@ -349,6 +349,22 @@ class CollectionHandlersTest {
     }
 
     @Test
+    void aTransactionRemovesNoDeadLetterAfterItsRedriveWasRefused() throws IOException {
+        ask("redis.call {'args':['QCREATE','dead','MAXLEN',1]}");
+        ask("redis.call {'args':['QPUBLISH','dead','first']}");
+        ask("script.eval {'script':'redis.call([[QREJECT]], [[dead]], redis.call([[QRECEIVE]], [[dead]], 1)[1][1])'}");
+        ask("redis.call {'args':['QPUBLISH','dead','second']}");
+        String run = "transaction.run {'commands':[{'command':%s},"
+                + "{'command':'redis.call','payload':{'args':['QPURGE','dead','DEAD']}}]}";
+
+        assertThat(ask(run.formatted("'queue.redrive','payload':{'queue':'dead'}")))
+                .contains("NOT_SUPPORTED");
+        assertThat(ask(run.formatted("'redis.call','payload':{'args':['QREDRIVE','dead','ID',1]}")))
+                .endsWith("'code':'QUEUE_FULL'}]}");
+        assertThat(ask("redis.call {'args':['QDEAD','dead']}")).contains("first");
+    }
+
+    @Test
     void aRefusedCommandDiscardsItsTransaction() throws IOException {
         ask("transaction.multi {'client_id':'c'}");
         ask("kv.set {'key':'k','value':'1','client_id':'c'}");

@@ -323,7 +323,7 @@ final class TransactionHandlers {
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
                 call.identity().refused(spec.name(), loop.current().who().host(), wrong);
             }
-            access.transaction().noteError(wrong);
+            access.transaction().noteError(wrong, planned.effective().receives());
             out.truncate(size);
             out.beginObject().name("error").text(String.valueOf(wrong.getMessage()));
             out.name("code").text(wrong.code().name()).endObject();
