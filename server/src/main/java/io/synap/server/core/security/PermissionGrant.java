@@ -4,9 +4,11 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -100,6 +102,21 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
         return resource.equals(ALL) && !permissions.contains(Permission.ADMIN)
                 ? EnumSet.complementOf(EnumSet.of(PermissionDomain.REPLAY))
                 : domains(resource);
+    }
+
+    /** The grants that allow the same outside these domains, and nothing in them. They have no {@link #deniesDangerous}. */
+    public List<PermissionGrant> without(Collection<PermissionDomain> removed) {
+        List<PermissionGrant> left = new ArrayList<>();
+        for (PermissionDomain domain : domains()) {
+            Set<Permission> kept = new HashSet<>(permissions);
+            if (domain != PermissionDomain.QUEUE) {
+                kept.remove(Permission.INSPECT);
+            }
+            if (!removed.contains(domain) && !kept.isEmpty()) {
+                left.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, kept));
+            }
+        }
+        return left;
     }
 
     /** The pattern of names. */

@@ -156,6 +156,22 @@ record AclPermissions(
         return allowed;
     }
 
+    /** The patterns that are shown with {@code ~}, but whose stored grants are also those of {@code %R~} or {@code %W~}. */
+    List<String> ambiguousKeys() {
+        return commands.containsAll(DATA)
+                ? List.of()
+                : keys.stream().map(Keys::pattern).toList();
+    }
+
+    /** Whether it has what remains of {@code +@all}, or of channels with more commands than the keys allow. */
+    boolean mayHaveHadMoreCommands() {
+        return deniesDangerous
+                || commands.contains(Permission.ADMIN)
+                || others.stream()
+                        .anyMatch(grant -> grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")
+                                && grant.permissions().equals(DATA));
+    }
+
     String commandRules() {
         if (commands.equals(EVERYTHING)) {
             return "+@all";

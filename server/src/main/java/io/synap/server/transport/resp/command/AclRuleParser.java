@@ -40,8 +40,16 @@ final class AclRuleParser {
     /** Whether keys or channels were added, which are worth nothing without commands. */
     private boolean adds;
 
-    /** The last rule that has reset keys or channels. */
-    private @Nullable String resetRule;
+    /** Whether a category was added, which is worth nothing without keys or channels. */
+    private boolean addsCategory;
+
+    private final AclPermissions present;
+
+    /** The stored patterns that {@link AclPermissions#ambiguousKeys} lists, until a rule names or resets them. */
+    private final Set<String> ambiguous;
+
+    /** Whether the rules or the stored rights show that patterns of this user can have a mode. */
+    private boolean usesModes;
 
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
     private final Set<Keys> keys = new LinkedHashSet<>();
@@ -57,6 +65,9 @@ final class AclRuleParser {
         channels.addAll(present.channels());
         others.addAll(present.others());
         deniesDangerous = present.deniesDangerous();
+        this.present = present;
+        ambiguous = new LinkedHashSet<>(present.ambiguousKeys());
+        usesModes = present.mayHaveHadMoreCommands();
     }
 
     /** @throws SynapException INVALID_ARGUMENT if the rule is not supported */
@@ -72,11 +83,12 @@ final class AclRuleParser {
             case "allkeys" -> addKeys("~*");
             case "allchannels" -> addChannel(AclPermissions.ALL);
             case "resetkeys" -> {
-                resetOthers(word, AclPermissions.WITH_KEYS);
+                resetOthers(AclPermissions.WITH_KEYS);
                 keys.clear();
+                ambiguous.clear();
             }
             case "resetchannels" -> {
-                resetOthers(word, List.of(PermissionDomain.PUBSUB));
+                resetOthers(List.of(PermissionDomain.PUBSUB));
                 channels.clear();
             }
             case "allcommands" -> addCommands("+@all");
@@ -100,15 +112,18 @@ final class AclRuleParser {
         deniesDangerous = false;
         commands.clear();
         keys.clear();
+        ambiguous.clear();
         channels.clear();
         others.clear();
     }
 
-    private void resetOthers(String rule, List<PermissionDomain> domains) {
+    private void resetOthers(List<PermissionDomain> domains) {
         changesRights = true;
-        resetRule = rule;
-        others.removeIf(grant ->
-                domains.stream().anyMatch(each -> (grant.resource() + ":").startsWith(each.text() + ":")));
+        List<PermissionGrant> left = others.stream()
+                .flatMap(grant -> grant.without(domains).stream())
+                .toList();
+        others.clear();
+        others.addAll(left);
     }
 
     /** The action admin includes all others, and read includes inspect. */
@@ -140,6 +155,7 @@ final class AclRuleParser {
             case '<' -> {
                 if (rule.substring(1).equals(password)) {
                     password = null;
+                    withoutPassword = true;
                 } else {
                     removedPassword = rule.substring(1);
                 }
@@ -172,7 +188,13 @@ final class AclRuleParser {
         }
         changesRights = true;
         adds = true;
-        Keys added = new Keys(rule.substring(tilde + 1), modes);
+        usesModes |= !modes.equals(AclPermissions.DATA);
+        String pattern = rule.substring(tilde + 1);
+        if (ambiguous.remove(pattern)) {
+            keys.remove(new Keys(pattern, AclPermissions.DATA));
+            modes.addAll(present.allowed(AclPermissions.DATA));
+        }
+        Keys added = new Keys(pattern, modes);
         keys.remove(added);
         keys.add(added);
     }
@@ -200,6 +222,7 @@ final class AclRuleParser {
         deniesDangerous &= !category.equals(AclPermissions.EVERYTHING);
         if (rule.charAt(0) == '+') {
             addedCategory = rule;
+            addsCategory = true;
             commands.addAll(category);
         } else {
             commands.removeAll(category);
@@ -228,24 +251,27 @@ final class AclRuleParser {
         return password == null ? Optional.ofNullable(removedPassword) : Optional.empty();
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if keys are without commands, which could not be stored */
+    /** @throws SynapException INVALID_ARGUMENT if the rights could not be stored, or are ambiguous */
     void check() {
         if (deniesDangerous && addedCategory != null) {
             throw refused(
                     addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
-        }
-        if (resetRule != null
-                && others.stream().anyMatch(grant -> grant.resource().equals(AclPermissions.ALL))) {
-            throw refused(
-                    resetRule, "the user has a grant on *, which includes all keys and channels; begin with -@all");
         }
         AclPermissions rights = rights();
         if (adds && rights.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
             throw RespCommandContext.error(
                     "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
         }
-        boolean needsNames = !commands.isEmpty() && !commands.contains(Permission.ADMIN);
-        if (changesRights && needsNames && keys.isEmpty() && channels.isEmpty() && others.isEmpty()) {
+        if (usesModes && !ambiguous.isEmpty() && !present.commands().containsAll(rights.allowed(AclPermissions.DATA))) {
+            throw RespCommandContext.error(
+                    "the added category would apply to ~" + ambiguous.iterator().next()
+                            + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
+        }
+        boolean needsNames = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
+        if (needsNames
+                && keys.isEmpty()
+                && channels.isEmpty()
+                && present.others().isEmpty()) {
             throw RespCommandContext.error(
                     "+@read and +@write need keys or channels in the same ACL SETUSER: ~pattern or &pattern");
         }

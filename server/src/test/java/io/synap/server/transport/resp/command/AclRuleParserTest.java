@@ -119,12 +119,22 @@ final class AclRuleParserTest {
         stream      | read  | resetkeys &a +@read       | pubsub:a=read
         logs:b      | read  | resetkeys resetchannels   | logs:b=read
         *           | read  | resetkeys -@all &a +@read | pubsub:a=read
+        *           | read  | resetkeys resetchannels   | admin=read cluster=read logs=read
+        *           | write | resetkeys                 | pubsub=write admin=write cluster=write logs=write
+        *           | inspect | resetchannels           | queue=inspect
         """)
     void withdrawalsApplyToOtherGrants(String resource, String action, String rules, String grants) {
         User user = NEW.withRights(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
                 .containsExactly(grants.split(" ", -1));
+    }
+
+    @Test
+    void categoryIsAcceptedAfterTheLastOtherGrantWasReset() {
+        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of("kv:b", List.of("read"))));
+
+        assertThat(applied(user, "resetkeys +@read").grants()).isEmpty();
     }
 
     @Test
@@ -136,11 +146,41 @@ final class AclRuleParserTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"resetkeys ~a +@read", "resetchannels"})
-    void resetIsRefusedBesideAGrantOnAllDomains(String rules) {
-        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of("*", List.of("read"))));
+    @ValueSource(strings = {"reset", "resetkeys", "resetkeys resetchannels", "resetpass resetkeys -@write"})
+    void theLastKeysCanBeWithdrawn(String rules) {
+        assertThat(applied(applied(NEW, "~a +@read +@write"), rules).grants()).isEmpty();
+    }
 
-        assertThatThrownBy(() -> applied(user, rules)).hasMessageContaining("-@all");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        %R~a +@all                | +@write
+        %R~a +@all                | -@all +@all
+        %W~a +@all                | +@read
+        %R~a +@all -@dangerous    | ~b +@all -@dangerous
+        %R~a &b +@read +@write    | +@write
+        %R~a +@read               | %W~b +@write
+        """)
+    void categoryThatMayExceedTheModeOfStoredKeysIsRefused(String first, String second) {
+        User user = applied(NEW, first);
+
+        assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        %R~a +@all             | %R~a +@all             | kv:a=read
+        %R~a +@read +@write    | %R~a +@read +@write    | kv:a=read
+        %R~a +@all -@dangerous | %R~a +@all -@dangerous | kv:a=read
+        %R~a +@all             | ~b +@read              | kv:a=read kv:b=read
+        %R~a +@all             | ~a +@write             | kv:a=read,write,configure
+        %R~a +@all             | resetkeys ~b +@write   | kv:b=read,write,configure
+        ~a +@read              | +@write                | kv:a=read,write,configure
+        ~a +@read              | %R~a                   | kv:a=read
+        """)
+    void secondChangeKeepsTheModeOfKeys(String first, String second, String grants) {
+        assertThat(applied(applied(NEW, first), second).grants().stream().map(AclRuleParserTest::text))
+                .filteredOn(grant -> grant.startsWith("kv"))
+                .containsExactly(grants.split(" ", -1));
     }
 
     @Test
@@ -150,6 +190,7 @@ final class AclRuleParserTest {
         rules.add("<long-password");
 
         assertThat(rules.password()).isEmpty();
+        assertThat(rules.applyTo(NEW.withPassword("hash")).password()).isEmpty();
     }
 
     private static User applied(User user, String words) {
