@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -208,6 +209,25 @@ class RepliesAfterFsyncTest {
                 disk.release();
             }
             assertThat(client.reply()).isEqualTo(":" + events + "\r\n");
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void publishToARoomWaitsForAFullLog() throws Exception {
+        try (RespTestServer server = start(64 << 10, 4 << 10);
+                RawRespConnection client = new RawRespConnection(server.port())) {
+            client.call("SCREATE", "room");
+            disk.hold();
+            try {
+                client.send(("SPUBLISH room event " + "x".repeat(100) + "\r\n").repeat(800));
+                Eventually.until(() -> !log().hasCapacity(1));
+            } finally {
+                disk.release();
+            }
+            for (int i = 0; i < 800; i++) {
+                assertThat(client.reply()).isEqualTo(":" + i + "\r\n");
+            }
         }
     }
 

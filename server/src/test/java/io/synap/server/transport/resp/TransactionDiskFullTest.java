@@ -137,11 +137,13 @@ final class TransactionDiskFullTest {
                 "RENAMENX next pending",
                 "MOVE next 1",
                 "SMOVE next pending job",
+                "SPUBLISH room event job",
                 "XGROUP CREATE pending group 0 MKSTREAM"
             })
     void transactionRemovesNothingBeforeARefusedMove(String move) throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SADD", "next", "job");
+        client.call("SCREATE", "room");
         capacity = LogCapacity.REMOVALS_ONLY;
 
         assertThat(exec(client, "DEL pending", move)).startsWith("-EXECABORT").contains("MISCONF");
