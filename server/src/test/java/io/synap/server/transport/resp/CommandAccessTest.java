@@ -1,0 +1,318 @@
+package io.synap.server.transport.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.server.core.account.AccountFixture;
+import io.synap.server.core.command.AccessControl;
+import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.security.PermissionGrant;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The write flag, the permissions and the key positions of each Redis command agree with what its handler does to the shards. */
+@Timeout(60)
+final class CommandAccessTest {
+    /** A consumer needs only {@code read}. */
+    private static final Set<String> CONSUMING = Set.of(
+            "XREADGROUP",
+            "XACK",
+            "XCLAIM",
+            "XAUTOCLAIM",
+            "QRECEIVE",
+            "QCONSUME",
+            "QACK",
+            "QNACK",
+            "QREJECT",
+            "QEXTEND");
+
+    private static final String DATA = """
+        FLUSHALL
+        QDELETE k:queue
+        QDELETE k:new
+        SET k:string secret EX 9000
+        SET k:number 1
+        PFADD k:counter secret
+        HSETEX k:hash EX 9000 FIELDS 1 f secret
+        RPUSH k:list secret secret
+        SADD k:set secret
+        GEOADD k:sorted 1 1 secret
+        XADD k:room 1-1 f secret
+        XADD k:room 2-1 f secret
+        XGROUP CREATE k:room group 0
+        XREADGROUP GROUP group first COUNT 1 STREAMS k:room >
+        QCREATE k:paused
+        QPAUSE k:paused
+        QCREATE k:queue
+        """;
+
+    private static final AccountFixture ACCOUNTS = AccountFixture.withAdministrator();
+    private static final RespTestServer SERVER = RespTestServer.with(new AccessControl(ACCOUNTS.accounts, List.of()));
+    private static final String ADMIN = key("admin");
+    private static final String READER = key("read");
+
+    private final List<RawRespConnection> connections = new ArrayList<>();
+    private final RawRespConnection admin = connect(ADMIN);
+    private final Map<String, String> placeholders = new HashMap<>();
+    private final List<String> wrong = new ArrayList<>();
+    private boolean isDataIntact;
+
+    /** @param changed the shards whose sequence has grown */
+    private record Result(String reply, List<Integer> changed) {
+        boolean isRefused() {
+            return reply.startsWith("-NOPERM") && changed.isEmpty();
+        }
+    }
+
+    CommandAccessTest() throws IOException {}
+
+    @AfterEach
+    void nothingWasWrong() throws IOException {
+        for (RawRespConnection each : connections) {
+            each.close();
+        }
+        assertThat(wrong).isEmpty();
+    }
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+        ACCOUNTS.close();
+    }
+
+    @Test
+    void everyCommandOnDataHasASample() throws IOException {
+        List<String> sampled = samples().stream().map(List::getFirst).toList();
+
+        assertThat(redisCommands()
+                        .filter(spec -> spec.writes() || (spec.keys().any() && spec.family() != CommandFamily.SCRIPT))
+                        .map(CommandSpec::redisName)
+                        .filter(name -> !sampled.contains(name)))
+                .isEmpty();
+    }
+
+    @Test
+    void onlyWritesChangeShardsAndOnlyThoseOfTheirKeys() throws IOException {
+        for (List<String> sample : samples()) {
+            List<String> names =
+                    sample.stream().filter(CommandAccessTest::isName).toList();
+            Result result = run(admin, sample);
+            expect(!result.reply.startsWith("-") && result.changed.isEmpty() != writes(sample), sample, result);
+            expect(names.isEmpty() || shardsOf(names).containsAll(result.changed), sample, result);
+            if (!names.isEmpty() && !sample.getFirst().equals("SPUBLISH")) {
+                Result declared = run(admin, after(sample, "COMMAND", "GETKEYS"));
+                expect(
+                        declared.reply
+                                .lines()
+                                .filter(CommandAccessTest::isName)
+                                .sorted()
+                                .toList()
+                                .equals(names.stream().sorted().toList()),
+                        sample,
+                        declared);
+            }
+        }
+    }
+
+    @Test
+    void readOnlyScriptChangesNothing() throws IOException {
+        for (List<String> sample : samples()) {
+            Result result = run(admin, after(sample, "EVAL_RO", "return redis.call(unpack(ARGV))", "0"));
+            expect(result.changed.isEmpty() && result.reply.contains("read-only") == writes(sample), sample, result);
+        }
+    }
+
+    @Test
+    void readerCanOnlyReadAndConsume() throws IOException {
+        RawRespConnection reader = connect(READER);
+        for (List<String> sample : samples()) {
+            Result result = run(reader, sample);
+            boolean isAllowed = !writes(sample) || CONSUMING.contains(sample.getFirst());
+            expect(isAllowed ? !result.reply.startsWith("-") : result.isRefused(), sample, result);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void writerNeitherReadsNorCopiesValues() throws IOException {
+        RawRespConnection writer = connect(key("write", "configure"));
+        for (List<String> sample : samples()) {
+            Result result = run(writer, sample);
+            boolean copies = sample.contains("k:new")
+                    && !sample.contains("k:other")
+                    && sample.stream().filter(CommandAccessTest::isName).count() > 1;
+            expect((copies || !writes(sample)) ? result.isRefused() : !result.reply.contains("secret"), sample, result);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void eachNameNeedsAPermission() throws IOException {
+        RawRespConnection narrow = connect(ACCOUNTS.key(AccountFixture.granted("k:*"), 0));
+        for (List<String> sample : samples()) {
+            for (int i = 1; i < sample.size(); i++) {
+                if (isName(sample.get(i))) {
+                    List<String> foreign = new ArrayList<>(sample);
+                    foreign.set(i, "foreign");
+                    Result result = run(narrow, foreign);
+                    expect(result.isRefused(), foreign, result);
+                }
+            }
+        }
+    }
+
+    /** Their arguments are the subcommands that HELP lists, and up to three numbers. */
+    @Test
+    @Tag("nightly")
+    void readerChangesNothingWithTheOtherCommands() throws IOException {
+        List<String> sampled = samples().stream().map(List::getFirst).toList();
+        for (String name : redisCommands()
+                .map(CommandSpec::redisName)
+                .filter(each -> !sampled.contains(each))
+                .toList()) {
+            List<List<String>> starts = new ArrayList<>(List.of(List.of(name)));
+            try (RawRespConnection reader = connect(READER)) {
+                reader.call(name, "HELP")
+                        .lines()
+                        .filter(line -> line.matches("\\+[A-Z-]+"))
+                        .forEach(line -> starts.add(List.of(name, line.substring(1))));
+            }
+            for (List<String> start : starts) {
+                for (List<String> request = new ArrayList<>(start);
+                        request.size() <= start.size() + 3;
+                        request.add("1")) {
+                    try (RawRespConnection reader = connect(READER)) {
+                        Result result = run(reader, request);
+                        expect(result.changed.isEmpty() && !result.reply.contains("internal error"), request, result);
+                    }
+                }
+            }
+        }
+    }
+
+    private void expect(boolean holds, List<String> request, Result result) {
+        if (!holds) {
+            wrong.add(request + ": " + result.toString().replace("\r\n", " "));
+        }
+    }
+
+    /** SPUBLISH with three arguments appends to a room. */
+    private static boolean writes(List<String> sample) {
+        return sample.getFirst().equals("SPUBLISH")
+                || redisCommands()
+                        .anyMatch(spec -> spec.writes() && spec.redisName().equals(sample.getFirst()));
+    }
+
+    private static Stream<CommandSpec> redisCommands() {
+        return CommandCatalogue.ALL.stream().filter(spec -> !spec.redisName().isEmpty());
+    }
+
+    private static boolean isName(String argument) {
+        return argument.startsWith("k:");
+    }
+
+    private static List<Integer> shardsOf(List<String> names) {
+        return names.stream()
+                .map(name -> HashSlots.shardOf(name.getBytes(StandardCharsets.UTF_8)))
+                .toList();
+    }
+
+    private static List<String> after(List<String> sample, String... first) {
+        return Stream.concat(Stream.of(first), sample.stream()).toList();
+    }
+
+    private static List<List<String>> samples() throws IOException {
+        List<List<String>> samples = new ArrayList<>();
+        for (String line : Files.readAllLines(Path.of("src/test/resources/resp/access-samples.list"))) {
+            String[] parts = line.split(" \\|", 2);
+            for (String command : line.startsWith("#") ? new String[0] : parts[0].split(" ", -1)) {
+                samples.add(List.of((command + parts[1]).split(" ", -1)));
+            }
+        }
+        return samples;
+    }
+
+    private static String key(String... actions) {
+        return ACCOUNTS.key(List.of(PermissionGrant.of("*", List.of(actions))), 0);
+    }
+
+    private RawRespConnection connect(String key) throws IOException {
+        RawRespConnection client = new RawRespConnection(SERVER.port());
+        connections.add(client);
+        assertThat(client.call("AUTH", key)).isEqualTo("+OK\r\n");
+        return client;
+    }
+
+    private Result run(RawRespConnection client, List<String> request) throws IOException {
+        if (!isDataIntact) {
+            restoreData();
+        }
+        long[] before = sequences();
+        String reply = client.call(request.stream()
+                .map(each -> placeholders.getOrDefault(each, each))
+                .toArray(String[]::new));
+        long[] after = sequences();
+        isDataIntact = Arrays.equals(before, after);
+        return new Result(
+                reply,
+                IntStream.range(0, HashSlots.SHARDS)
+                        .filter(i -> before[i] != after[i])
+                        .boxed()
+                        .toList());
+    }
+
+    private static long[] sequences() {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .mapToObj(SERVER.node().engine()::shard)
+                .mapToLong(shard -> {
+                    shard.lock();
+                    try {
+                        return shard.sequence();
+                    } finally {
+                        shard.unlock();
+                    }
+                })
+                .toArray();
+    }
+
+    /** The queue gets a dead letter, a message in flight and a ready one. */
+    private void restoreData() throws IOException {
+        admin.send(DATA);
+        for (long left = DATA.lines().count(); left > 0; left--) {
+            admin.reply();
+        }
+        String ids = admin.call("QMPUBLISH", "k:queue", "COUNT", "3", "secret", "secret", "secret");
+        placeholders.put(
+                "DEAD_ID",
+                ids.lines()
+                        .filter(line -> line.matches(":?\\d+"))
+                        .findFirst()
+                        .orElseThrow()
+                        .replace(":", ""));
+        admin.call("QREJECT", "k:queue", receipt());
+        placeholders.put("RECEIPT", receipt());
+        String dump = admin.call("DUMP", "k:string");
+        placeholders.put("PAYLOAD", dump.substring(dump.indexOf('\n') + 1, dump.length() - 2));
+    }
+
+    private String receipt() throws IOException {
+        return admin.call("QRECEIVE", "k:queue", "first").lines().toList().get(3);
+    }
+}
