@@ -20,7 +20,6 @@ import org.teavm.model.MethodReader;
 import org.teavm.model.MethodReference;
 import org.teavm.model.ValueType;
 import org.teavm.model.Variable;
-import org.teavm.model.instructions.ConstructInstruction;
 import org.teavm.model.instructions.InvocationType;
 import org.teavm.model.instructions.InvokeInstruction;
 import org.teavm.model.instructions.StringConstantInstruction;
@@ -29,8 +28,6 @@ import org.teavm.model.instructions.StringConstantInstruction;
 public final class Substitution implements ClassHolderTransformer {
     private static final String SUBSTITUTES = "io.synap.console.Substitutes";
     private static final String FORMAT_TABLE = "io.synap.logs.parse.LogFormatTable";
-    private static final String GZIP = "java.util.zip.GZIPInputStream";
-    private static final String GZIP_MEMBERS = "io.synap.console.GzipMembers";
 
     @Override
     public void transformClass(ClassHolder type, ClassHolderTransformerContext context) {
@@ -44,15 +41,12 @@ public final class Substitution implements ClassHolderTransformer {
             }
             for (BasicBlock block : method.getProgram().getBasicBlocks()) {
                 for (Instruction each : block) {
-                    if (each instanceof ConstructInstruction creation
-                            && creation.getType().equals(GZIP)) {
-                        creation.setType(GZIP_MEMBERS);
-                    } else if (each instanceof InvokeInstruction call
+                    if (each instanceof InvokeInstruction call
                             && call.getMethod().getClassName().equals(FORMAT_TABLE)
                             && call.getMethod().getName().equals("text")) {
                         inlineFormatTable(call);
                     } else if (each instanceof InvokeInstruction call) {
-                        replaceConstructor(call, type.getName());
+                        replaceConstructor(call);
                         redirect(call, substitutes);
                     }
                 }
@@ -73,11 +67,9 @@ public final class Substitution implements ClassHolderTransformer {
         }
     }
 
-    private static void replaceConstructor(InvokeInstruction call, String caller) {
+    private static void replaceConstructor(InvokeInstruction call) {
         MethodReference called = call.getMethod();
-        if (called.getClassName().equals(GZIP) && !caller.startsWith(GZIP_MEMBERS)) {
-            call.setMethod(new MethodReference(GZIP_MEMBERS, called.getDescriptor()));
-        } else if (called.getClassName().equals(RuntimeException.class.getName()) && called.parameterCount() == 4) {
+        if (called.getClassName().equals(RuntimeException.class.getName()) && called.parameterCount() == 4) {
             // TeaVM lacks the constructor for an exception without a stack trace.
             call.setMethod(new MethodReference(RuntimeException.class, "<init>", String.class, void.class));
             call.setArguments(call.getArguments().getFirst());

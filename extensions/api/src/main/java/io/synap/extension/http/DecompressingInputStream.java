@@ -3,7 +3,6 @@ package io.synap.extension.http;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
@@ -36,16 +35,21 @@ public final class DecompressingInputStream extends InputStream {
     private final Inflater inflater;
     private final CRC32 checksum = new CRC32();
 
-    /** The inflater advances its position. */
-    private final ByteBuffer input = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
+    /** An array, because the console runs this class too, and TeaVM's inflater takes no ByteBuffer. */
+    private final byte[] input = new byte[BUFFER_BYTES];
 
+    private int position;
+    private int limit;
     private boolean hasEnded;
 
     private DecompressingInputStream(InputStream in, boolean isGzip) throws IOException {
         this.in = in;
         this.isGzip = isGzip;
+        // Before the inflater exists, because nobody closes a stream whose constructor has failed.
+        if (isGzip) {
+            skipHeader();
+        }
         this.inflater = new Inflater(isGzip);
-        startMember();
     }
 
     /** Reads the first header. */
@@ -66,7 +70,7 @@ public final class DecompressingInputStream extends InputStream {
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
         while (!hasEnded) {
-            int count = inflate(into, offset, length);
+            int count = inflater.finished() ? 0 : inflate(into, offset, length);
             if (count > 0 || length == 0) {
                 checksum.update(into, offset, count);
                 return count;
@@ -84,7 +88,10 @@ public final class DecompressingInputStream extends InputStream {
 
     private int inflate(byte[] into, int offset, int length) throws ZipException {
         try {
-            return inflater.inflate(into, offset, length);
+            inflater.setInput(input, position, limit - position);
+            int count = inflater.inflate(into, offset, length);
+            position = limit - inflater.getRemaining();
+            return count;
         } catch (DataFormatException damaged) {
             throw new ZipException(damaged.getMessage());
         }
@@ -96,7 +103,6 @@ public final class DecompressingInputStream extends InputStream {
         }
         checksum.reset();
         inflater.reset();
-        inflater.setInput(input);
     }
 
     private void skipHeader() throws IOException {
@@ -117,7 +123,7 @@ public final class DecompressingInputStream extends InputStream {
             throw new ZipException("a gzip member has a wrong checksum or size");
         }
         while (hasInput()) {
-            if (PADDING.indexOf(input.get(input.position()) & 0xff) < 0) {
+            if (PADDING.indexOf(input[position] & 0xff) < 0) {
                 startMember();
                 return;
             }
@@ -139,19 +145,18 @@ public final class DecompressingInputStream extends InputStream {
             if (!hasInput()) {
                 throw new EOFException();
             }
-            number |= (input.get() & 0xffL) << (Byte.SIZE * i);
+            number |= (input[position++] & 0xffL) << (Byte.SIZE * i);
         }
         return number;
     }
 
     /** Refills the buffer if it is empty. */
-    @SuppressWarnings("ByteBufferBackingArray") // The buffer is the whole array.
     private boolean hasInput() throws IOException {
-        if (!input.hasRemaining()) {
-            int count = in.read(input.array());
-            input.position(0).limit(Math.max(count, 0));
+        if (position == limit) {
+            limit = Math.max(in.read(input), 0);
+            position = 0;
         }
-        return input.hasRemaining();
+        return position < limit;
     }
 
     @Override
