@@ -69,21 +69,23 @@ public final class DecompressingInputStream extends InputStream {
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
-        while (!hasEnded) {
-            int count = inflater.finished() ? 0 : inflate(into, offset, length);
-            if (count > 0 || length == 0) {
-                checksum.update(into, offset, count);
-                return count;
-            }
+        while (!hasEnded && length > 0) {
             if (inflater.finished()) {
                 endMember();
             } else if (inflater.needsDictionary()) {
                 throw new ZipException("it needs a preset dictionary");
             } else if (!hasInput()) {
+                // A trailer follows all output. TeaVM's inflater fails if it is called without input.
                 throw new EOFException();
+            } else {
+                int count = inflate(into, offset, length);
+                if (count > 0) {
+                    checksum.update(into, offset, count);
+                    return count;
+                }
             }
         }
-        return -1;
+        return length == 0 ? 0 : -1;
     }
 
     private int inflate(byte[] into, int offset, int length) throws ZipException {
