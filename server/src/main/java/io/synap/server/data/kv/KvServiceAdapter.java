@@ -169,6 +169,7 @@ public final class KvServiceAdapter {
     /** Adds the decimal number in {@link #value}; the sum is in {@link #old}. */
     OperationOutcome incrementFloat() {
         ensureLogCapacity(value.length());
+        oldPresent = false;
         return checked(commands.incrementFloat(key, value, keepOld));
     }
 

@@ -87,7 +87,6 @@ final class QueueDeadLetterHandlers {
                 call.arguments().textOrNull(QueueFields.TYPE), QueuePayloadJsonCodec.Form.TEXT);
         call.name(1, name, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
         QueueMessageCopyBuffer found = store.receiver().messages();
-        found.clear();
         if (!store.commands().message(store.queue, receipt.parse(name).id(), found)
                 || (onlyDead && QueueMessageBlock.state(found.message(0)) != QueueMessageState.DEAD)) {
             found.clear();

@@ -111,8 +111,6 @@ final class QueueReceiveHandlers {
             if (!absent) {
                 throw refused;
             }
-            // The buffer is shared, and has the messages of an earlier request.
-            store.receiver().messages().clear();
         }
         if (received > 0 || absent || options.waitMillis == 0) {
             if (received == 0) {

@@ -45,8 +45,9 @@ final class QueueServiceAdapter {
         return commands.access().now();
     }
 
-    /** Reads the name of the queue. */
+    /** Begins a command: reads the name of its queue, and drops the messages that an earlier command has left in the receiver. */
     void readQueue(CommandCall call) {
+        receiver.messages().clear();
         call.key(queue, QueueFields.QUEUE.name(), QueueFields.NAME.name());
         if (queue.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);

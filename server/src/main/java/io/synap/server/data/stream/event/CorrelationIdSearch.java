@@ -161,7 +161,6 @@ public final class CorrelationIdSearch {
                 }
             }
             batch.clear();
-            labels.clear();
             place = Math.max(0, next);
             if (next < 0) {
                 shard++;
@@ -179,6 +178,7 @@ public final class CorrelationIdSearch {
                 }
                 ShardStreamStore space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
+                labels.clear();
                 return store.access()
                         .historyReader()
                         .slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
