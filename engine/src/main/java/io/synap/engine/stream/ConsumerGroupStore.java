@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The shared groups of a shard's rooms. Confined to its shard's lock.
  *
- * <p>Groups are numbered in the order of their creation, and numbers are not reused while the shard is loaded. So
- * timers that are due at the same time are processed in the same order on every copy.
+ * <p>A group's number depends only on the groups that exist at its creation. So timers that are due at the same time
+ * are processed in the same order on every copy. A removed group that is not freed yet can have the same number.
  */
 final class ConsumerGroupStore {
     private static final int FREED_PER_TIDY = 64;
@@ -51,7 +51,6 @@ final class ConsumerGroupStore {
     final DeletedGroupDeliveries deleted = new DeletedGroupDeliveries();
 
     private volatile int count;
-    private int lastNumber;
     /** Only while an image is restored: blocks by the number of their group. */
     private final Map<Integer, PartlyRestoredGroup> restored = new HashMap<>();
 
@@ -222,7 +221,7 @@ final class ConsumerGroupStore {
 
     /** Creates a group without a position. */
     SharedConsumerGroup create(StreamRoom room, byte[] name, Config config) {
-        SharedConsumerGroup group = newGroup(room, name, ++lastNumber, config);
+        SharedConsumerGroup group = newGroup(room, name, nextNumber(), config);
         groups.put(group.number, group);
         count = groups.size();
         units.add(group);
@@ -245,7 +244,9 @@ final class ConsumerGroupStore {
     }
 
     GroupConsumer createConsumer(SharedConsumerGroup group, byte[] name, long now) {
-        GroupConsumer consumer = new GroupConsumer(name, ++group.lastConsumer, now);
+        // After an overflow, 0 is left out: in an image it stands for no consumer.
+        group.lastConsumer += group.lastConsumer == -1 ? 2 : 1;
+        GroupConsumer consumer = new GroupConsumer(name, group.lastConsumer, now);
         group.addConsumer(consumer);
         memory.used(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) name.length);
         return consumer;
@@ -309,9 +310,17 @@ final class ConsumerGroupStore {
         freed.add(new Gone(group, group.ledger.retire()));
     }
 
-    /** The number for the copy of a group. */
+    /** The number for a group: the one after the highest, or the lowest free one if there is none after it. */
     int nextNumber() {
-        return ++lastNumber;
+        int highest = groups.isEmpty() ? 0 : groups.lastKey();
+        if (highest < Integer.MAX_VALUE) {
+            return highest + 1;
+        }
+        int free = 1;
+        while (groups.containsKey(free)) {
+            free++;
+        }
+        return free;
     }
 
     /** @param given 0 for the number in the item */
@@ -351,7 +360,6 @@ final class ConsumerGroupStore {
             groups.put(group.number, group);
             units.add(group);
             groupsOf(group.room).add(group);
-            lastNumber = Math.max(lastNumber, group.number);
             memory.used(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
             for (GroupConsumer consumer : group.consumers()) {
                 memory.used(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);
@@ -384,7 +392,10 @@ final class ConsumerGroupStore {
     private void move(long block) {
         SharedConsumerGroup group = groups.get(PendingStreamEntry.group(block));
         for (Gone gone : freed) {
-            group = gone.group().number == PendingStreamEntry.group(block) ? gone.group() : group;
+            SharedConsumerGroup removed = gone.group();
+            if (removed.number == PendingStreamEntry.group(block) && removed.ledger.has(block)) {
+                group = removed;
+            }
         }
         if (group == null || !group.ledger.has(block)) {
             return;
@@ -410,7 +421,6 @@ final class ConsumerGroupStore {
         restored.clear();
         schedule.forget();
         memory.freeAll();
-        lastNumber = 0;
     }
 
     /** The physical bytes of blocks and nodes. */

@@ -5,7 +5,7 @@ import io.synap.engine.index.NameTableEntry;
 /** A consumer of a shared group. Confined to its shard's lock. */
 public final class GroupConsumer implements NameTableEntry {
     private final byte[] name;
-    /** Counts up within the group and is never reused. */
+    /** Counts up within the group and repeats after 2^32 consumers; never 0. */
     final int number;
 
     final long createdMillis;

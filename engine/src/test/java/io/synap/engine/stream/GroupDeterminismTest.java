@@ -18,6 +18,9 @@ import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -56,6 +59,91 @@ final class GroupDeterminismTest {
                 everythingFreed(store);
             }
         }
+    }
+
+    @Test
+    void groupsThatFollowTheHighestNumberAreRestored() throws IOException {
+        try (SharedGroupFixture young = new SharedGroupFixture();
+                SharedGroupFixture old = new SharedGroupFixture();
+                SharedGroupFixture copy = new SharedGroupFixture()) {
+            young.appendMany(3);
+            create(young, "oldest");
+            byte[] image = image(young);
+            int name = new String(image, StandardCharsets.ISO_8859_1).indexOf("oldest");
+            ByteBuffer items = ByteBuffer.wrap(image).order(ByteOrder.LITTLE_ENDIAN);
+            int number = name - 2 * Integer.BYTES;
+            assertThat(items.getInt(number)).isOne();
+            items.putInt(number, Integer.MAX_VALUE - 1);
+            old.restore(image, young.shard.sequence(), young.now);
+
+            List.of("a", "b", "c").forEach(group -> create(old, group));
+            copy.restore(image(old), old.shard.sequence(), old.now);
+            create(old, "d");
+            create(copy, "d");
+
+            old.assertSame(copy);
+        }
+    }
+
+    @Test
+    void aGroupIsCompactedBesideARemovedOneWithItsNumber() throws IOException {
+        try (SharedGroupFixture store = new SharedGroupFixture()) {
+            store.appendMany(5_000);
+            for (int round = 0; round < 2; round++) {
+                store.apply(new SharedGroupOperation.Delete(SharedGroupFixture.ROOM, SharedGroupFixture.GROUP));
+                store.create(Config.plain(10_000));
+                for (int i = 0; i < 50; i++) {
+                    var _ = store.read("c", 100);
+                }
+            }
+            for (int millis = 1; millis <= 5_000; millis++) {
+                if (millis % 10 != 0) {
+                    assertThat(store.ack(millis)).isOne();
+                }
+            }
+            long before = store.shard.streams().slabBytes();
+            for (int slices = 0; store.shard.reclaimMemory(); slices++) {
+                assertThat(slices).isLessThan(100_000);
+            }
+
+            assertThat(store.shard.streams().slabBytes()).isLessThan(before);
+            assertThat(store.group().pendingCount()).isEqualTo(500);
+            store.assertCopies();
+            everythingFreed(store);
+        }
+    }
+
+    @Test
+    void aGroupIsRestoredAfterItsConsumerNumbersHaveOverflowed() throws IOException {
+        try (SharedGroupFixture store = new SharedGroupFixture();
+                SharedGroupFixture copy = new SharedGroupFixture()) {
+            store.appendMany(3);
+            store.create(SharedGroupFixture.LEASED);
+            store.group().lastConsumer = -2;
+            var _ = store.read("a", 1);
+            store.nack(store.out.getFirst(), new Retry.After(900), "busy");
+            var _ = store.read("b", 1);
+
+            copy.restore(image(store), store.shard.sequence(), store.now);
+
+            store.assertSame(copy);
+        }
+    }
+
+    private static void create(SharedGroupFixture store, String group) {
+        store.apply(new SharedGroupOperation.Create(
+                SharedGroupFixture.ROOM, Bytes.utf8(group), SharedGroupFixture.PLAIN, new Start.First(), -1, true, 10));
+        assertThat(store.outcome.applied()).isTrue();
+    }
+
+    private static byte[] image(SharedGroupFixture store) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ShardImage image = store.engine.openImage(store.shard.index())) {
+            while (image.next((address, length) -> bytes.writeBytes(RawMemory.toArray(address, (int) length)))) {
+                assertThat(image.sequence()).isEqualTo(store.shard.sequence());
+            }
+        }
+        return bytes.toByteArray();
     }
 
     /** After the room is removed, all memory is free. */
