@@ -74,7 +74,7 @@ public final class TestNode implements AutoCloseable {
         return execute(shard, TestOperations.set(key, value));
     }
 
-    long execute(int shard, Operation operation) {
+    public long execute(int shard, Operation operation) {
         int length = OperationCodec.encode(operation, buffer.address());
         synchronized (state.lock(shard)) {
             long sequence = EncodedOperation.sequenceAfter(state.sequence(shard), buffer.address());

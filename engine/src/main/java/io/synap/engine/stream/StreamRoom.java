@@ -175,7 +175,17 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The number of events from this offset on, including removed ones. */
     public long countFrom(long offset) {
-        return offset >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(offset, firstOffset()), nextOffset);
+        return countFrom(offset, firstOffset(), nextOffset, length);
+    }
+
+    /** As above, for a room with these bounds and this number of events. */
+    public static long countFrom(long offset, long first, long next, long length) {
+        if (offset >= next) {
+            return 0;
+        }
+        long from = Math.max(offset, first);
+        // Without gaps the count is exact, also above two billion.
+        return next - first == length ? next - from : EpochSequenceNumbers.count(from, next);
     }
 
     /** Counts existing events from this offset on. */

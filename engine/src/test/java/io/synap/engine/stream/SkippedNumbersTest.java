@@ -9,6 +9,7 @@ import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
@@ -107,6 +108,37 @@ class SkippedNumbersTest {
                     .containsExactly(true, false, false, true);
             assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))
                     .containsExactly(5L, 3L, 1L);
+        }
+    }
+
+    /** A room whose next offset is the second last of 32 bits. */
+    private static StreamRoom beforeCarry(RoomEngineFixture store) {
+        var _ = store.add("room", "1-0", "data", "a");
+        var _ = store.trim("room", Trim.By.LENGTH, 0);
+        store.room("room").nextOffset = EpochSequenceNumbers.SKIPPED - 2;
+        return store.room("room");
+    }
+
+    @Test
+    void aCarryOfTheOffsetIsNoLoss() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            StreamRoom room = beforeCarry(store);
+            List.of("2-0", "3-0", "4-0").forEach(id -> store.add("room", id, "data", "a"));
+            assertThat(store.remove("room", "3-0")).isOne();
+
+            assertThat(room.had(EpochSequenceNumbers.SKIPPED - 1)).isTrue();
+        }
+    }
+
+    @Test
+    void anOffsetThatWasLostAfterACarryWasNeverUsed() {
+        try (RoomEngineFixture store = new RoomEngineFixture()) {
+            StreamRoom room = beforeCarry(store);
+            store.fill("room", 1);
+            store.apply(new ShardControlOperation.Skip());
+            store.fill("room", 1);
+
+            assertThat(room.had(EpochSequenceNumbers.SKIPPED + 3)).isFalse();
         }
     }
 

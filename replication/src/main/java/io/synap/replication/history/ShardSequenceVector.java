@@ -51,7 +51,10 @@ public final class ShardSequenceVector {
         return of(machine::appliedSequence);
     }
 
-    /** The number of operations up to this position in all shards. */
+    /**
+     * The number of operations up to this position, modulo 2^32 in each shard. Equal positions have equal totals; for the
+     * distance of two positions, use {@link #countUntil}.
+     */
     public long total() {
         return Arrays.stream(sequences).map(EpochSequenceNumbers::count).sum();
     }

@@ -133,7 +133,7 @@ public final class WalTailer implements Closeable {
         }
         boolean wanted = sequence > from[shard];
         if (wanted) {
-            operations += EpochSequenceNumbers.count(sequence) - EpochSequenceNumbers.count(read[shard]);
+            operations += EpochSequenceNumbers.count(sequence - read[shard]);
         }
         read[shard] = sequence;
         return wanted;

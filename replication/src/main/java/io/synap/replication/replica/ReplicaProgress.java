@@ -1,5 +1,6 @@
 package io.synap.replication.replica;
 
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import java.util.ArrayDeque;
@@ -18,7 +19,7 @@ final class ReplicaProgress {
      * A part of the log that was sent.
      *
      * @param written everything before this log position of the process, see {@link OperationLog}, is before its end
-     * @param operations the number of operations in the log up to its end
+     * @param operations the number of operations that were sent up to its end
      * @param millis when its first operation was executed
      */
     private record Part(WalPosition end, long written, long operations, long millis) {
@@ -80,17 +81,27 @@ final class ReplicaProgress {
     private boolean copySent;
     /** When the first operation was executed that was read but not sent; 0 if there is none. */
     private long unsentMillis;
+    /** The position up to which the log was read for it, and the number of operations that were read. */
+    private ShardSequenceVector readUntil;
+
+    private long operationsRead;
 
     ReplicaProgress(
-            String name, String address, ClientPorts clientPorts, WalPosition start, long operations, long nowMillis) {
+            String name,
+            String address,
+            ClientPorts clientPorts,
+            WalPosition start,
+            ShardSequenceVector shared,
+            long nowMillis) {
         this.name = name;
         this.address = address;
         this.clientPorts = clientPorts;
         // It may lack operations before the start, so it counts as having nothing until it acknowledges a part.
-        Part nothing = new Part(start, NOTHING, operations, nowMillis);
+        Part nothing = new Part(start, NOTHING, 0, nowMillis);
         this.applied = new Confirmed(nothing);
         this.synced = new Confirmed(nothing);
         this.heardMillis = nowMillis;
+        this.readUntil = shared;
     }
 
     synchronized void stage(ReplicaStatus.Stage now) {
@@ -133,8 +144,10 @@ final class ReplicaProgress {
         return synced.open.size() >= UNCONFIRMED_MAX;
     }
 
-    synchronized void unsent(long millis) {
-        unsentMillis = millis;
+    synchronized void read(ShardSequenceVector until, long operations, long firstUnsentMillis) {
+        readUntil = until;
+        operationsRead = operations;
+        unsentMillis = firstUnsentMillis;
     }
 
     synchronized void sent(WalPosition end, long written, long operations, long millis) {
@@ -167,14 +180,16 @@ final class ReplicaProgress {
         return isStreaming() ? (onDisk ? synced : applied).last.written : NOTHING;
     }
 
-    synchronized ReplicaStatus status(long operations, long nowMillis, OperationLog log) {
+    synchronized ReplicaStatus status(ShardSequenceVector primary, long nowMillis, OperationLog log) {
+        long operations = operationsRead + readUntil.countUntil(primary);
+        ReplicationLag appliedLag = applied.lag(operations, unsentMillis, nowMillis, log);
         return new ReplicaStatus(
                 name,
                 address,
                 clientPorts,
                 stage,
-                applied.last.operations,
-                applied.lag(operations, unsentMillis, nowMillis, log),
+                Math.max(0, primary.total() - appliedLag.operations()),
+                appliedLag,
                 synced.lag(operations, unsentMillis, nowMillis, log),
                 Math.max(0, nowMillis - heardMillis));
     }

@@ -99,9 +99,9 @@ public final class ReplicaRegistry {
     /** All known replicas by their names. */
     public List<ReplicaStatus> status() {
         List<ReplicaStatus> list = new ArrayList<>();
-        long operations = ShardSequenceVector.applied(source.machine()).total();
+        ShardSequenceVector applied = ShardSequenceVector.applied(source.machine());
         long now = timing.stateMillis().getAsLong();
-        all.values().forEach(each -> list.add(each.status(operations, now, source.log())));
+        all.values().forEach(each -> list.add(each.status(applied, now, source.log())));
         list.sort(Comparator.comparing(ReplicaStatus::name));
         return list;
     }

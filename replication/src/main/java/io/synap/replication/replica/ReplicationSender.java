@@ -65,9 +65,7 @@ public final class ReplicationSender implements Closeable {
     private boolean inRecord;
 
     private long recordSent;
-    /** The operations that the replica had at first, and with those that were sent completely. */
-    private long operationsBefore;
-
+    /** The operations that were sent completely. */
     private long operationsSent;
     /** When the first operation was executed that was sent since the replica was told a position. */
     private long firstMillis;
@@ -243,7 +241,7 @@ public final class ReplicationSender implements Closeable {
                 channel.link().peer(),
                 hello.clientPorts(),
                 from == null ? WalPosition.START : from.start(),
-                shared.total(),
+                shared,
                 timing.stateMillis().getAsLong());
         replica = opened;
         replicas.opened(opened);
@@ -257,8 +255,6 @@ public final class ReplicationSender implements Closeable {
             welcome(hello, null, shared);
             opened.stage(ReplicaStatus.Stage.STREAMING);
             tailer = from;
-            operationsBefore = hello.sequences().total();
-            operationsSent = operationsBefore;
         }
     }
 
@@ -384,7 +380,7 @@ public final class ReplicationSender implements Closeable {
             byte[] frame = new byte
                     [(int) Math.min(FRAME_BYTES, ReplicationChannel.HEADER_BYTES + log.bytesLeft(end) - recordSent)];
             int filled = fill(frame, log);
-            to.unsent(inRecord ? log.time() : 0);
+            to.read(log.position(), log.operations(), inRecord ? log.time() : 0);
             replicas.sentOperations(operationsSent - before);
             if (filled > ReplicationChannel.HEADER_BYTES) {
                 channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
@@ -447,7 +443,7 @@ public final class ReplicationSender implements Closeable {
             }
             inRecord = false;
             recordSent = 0;
-            operationsSent = operationsBefore + log.operations();
+            operationsSent = log.operations();
         }
         return filled;
     }

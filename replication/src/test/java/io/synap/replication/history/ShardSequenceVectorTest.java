@@ -3,11 +3,22 @@ package io.synap.replication.history;
 import static io.synap.protocol.operation.EpochSequenceNumbers.SKIPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class ShardSequenceVectorTest {
     private static ShardSequenceVector at(long first, long second) {
         return ShardSequenceVector.of(shard -> shard == 0 ? first : shard == 1 ? second : 0);
+    }
+
+    @Test
+    void aCounterRisesThroughSeveralOverflows() {
+        AtomicLong sequence = new AtomicLong(SKIPPED - 1);
+        AppliedOperationCounter counter = new AppliedOperationCounter(() -> at(sequence.get(), 0));
+        for (long step = 1; step <= 3; step++) {
+            sequence.addAndGet(3_000_000_000L);
+            assertThat(counter.count()).isEqualTo(step * 3_000_000_000L);
+        }
     }
 
     @Test

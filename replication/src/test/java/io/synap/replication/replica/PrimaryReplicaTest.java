@@ -2,6 +2,8 @@ package io.synap.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ShardSequenceVector;
@@ -69,6 +71,25 @@ class PrimaryReplicaTest {
             assertThat(behind.applied().operations()).isEqualTo(7);
             assertThat(behind.name()).isEqualTo("replica");
             pair.runUntil(() -> pair.replicas.status().getFirst().applied().equals(ReplicationLag.NONE));
+        }
+    }
+
+    @Test
+    void lagAndSentOperationsAreCountedAcrossTheCarryOfASequence() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(3)) {
+            pair.primary.execute(1, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 3));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.runUntil(() -> pair.replicas.status().getFirst().synced().equals(ReplicationLag.NONE));
+            long sent = pair.replicas.sentOperations();
+
+            for (int i = 0; i < 7; i++) {
+                pair.primary.set(1, "key" + i, text(i));
+            }
+
+            assertThat(pair.replicas.status().getFirst().applied().operations()).isEqualTo(7);
+            pair.runUntil(() -> pair.replicas.status().getFirst().applied().equals(ReplicationLag.NONE));
+            assertThat(pair.isSame()).isTrue();
+            assertThat(pair.replicas.sentOperations() - sent).isEqualTo(7);
         }
     }
 

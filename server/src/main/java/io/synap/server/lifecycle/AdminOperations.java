@@ -7,6 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.config.ConfigException;
@@ -241,8 +242,8 @@ final class AdminOperations {
         Map<String, Object> facts = new LinkedHashMap<>();
         NodePersistence persistence = storage.persistence();
         facts.put("aof_enabled", persistence == null ? 0 : 1);
-        long saved = lastSnapshot().map(last -> last.sequences().total()).orElse(0L);
-        facts.put("rdb_changes_since_last_save", Math.max(0, storage.operations() - saved));
+        ShardSequenceVector saved = lastSnapshot().map(last -> last.sequences()).orElse(ShardSequenceVector.ZERO);
+        facts.put("rdb_changes_since_last_save", saved.countUntil(storage.applied()));
         if (persistence == null) {
             return facts;
         }

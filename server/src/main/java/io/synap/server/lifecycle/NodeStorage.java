@@ -406,8 +406,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     @Override
-    public long operations() {
-        return ShardSequenceVector.applied(engine).total();
+    public ShardSequenceVector applied() {
+        return ShardSequenceVector.applied(engine);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.synap.server.cluster.replica;
 
 import io.synap.replication.NodePersistence;
 import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationStorage;
 import java.io.IOException;
@@ -27,6 +28,11 @@ public interface ReplicationPersistence {
     /** Stores another decision durably; it takes effect at the next start. */
     void change(ReplicaOfState following) throws IOException;
 
-    /** The number of operations that were applied to the data. */
-    long operations();
+    /** The position up to which operations were applied to the data. */
+    ShardSequenceVector applied();
+
+    /** The replication offset: the {@link ShardSequenceVector#total} of that position. */
+    default long operations() {
+        return applied().total();
+    }
 }

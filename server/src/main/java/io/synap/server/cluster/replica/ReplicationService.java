@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.AppliedOperationCounter;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.RaftGroupClient;
@@ -76,7 +77,7 @@ public final class ReplicationService implements ReplicationAdmin {
     /** No other server has this number; it shows circles of replicas. */
     private final String self = ReplicationHistoryId.random(random).toString();
 
-    private final long operationsAtStart;
+    private final AppliedOperationCounter applied;
     private final ReplicationClocks timing;
     private final @Nullable ReplicaRegistry replicas;
     private final ReplicationPortListener listener;
@@ -93,7 +94,7 @@ public final class ReplicationService implements ReplicationAdmin {
     public ReplicationService(Dependencies parts) {
         this.parts = parts;
         this.node = parts.node();
-        this.operationsAtStart = parts.stored().operations();
+        this.applied = new AppliedOperationCounter(parts.stored()::applied);
         this.timing = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
         ReplicationStorage source = parts.stored().source();
         this.replicas = parts.stored().replicas();
@@ -211,7 +212,7 @@ public final class ReplicationService implements ReplicationAdmin {
 
     /** The number of operations that were applied from the primary since the start. */
     public long applied() {
-        return parts.stored().operations() - operationsAtStart;
+        return applied.count();
     }
 
     /** The port for replicas; 0 if there is none. */

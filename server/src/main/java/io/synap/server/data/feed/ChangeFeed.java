@@ -206,9 +206,9 @@ public final class ChangeFeed implements AutoCloseable {
         if (subscribers.isEmpty()) {
             return 0;
         }
-        long applied = node.sequences().total();
+        ShardSequenceVector applied = node.sequences();
         return subscribers.stream()
-                .mapToLong(each -> Math.max(0, applied - each.read()))
+                .mapToLong(each -> each.position().countUntil(applied))
                 .max()
                 .orElse(0);
     }

@@ -13,15 +13,13 @@ abstract class ChangeFeedReader {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedReader.class);
 
     private final ChangeFeedFilter filter;
-    private ShardSequenceVector position;
+    private volatile ShardSequenceVector position;
     private @Nullable WalTailer follower;
-    private volatile long read;
     private long lastSearch;
 
     ChangeFeedReader(ChangeFeedFilter filter, ShardSequenceVector position) {
         this.filter = filter;
         this.position = position;
-        this.read = position.total();
     }
 
     final ChangeFeedFilter filter() {
@@ -44,19 +42,13 @@ abstract class ChangeFeedReader {
         return true;
     }
 
-    /** The position up to which changes were handed over. */
+    /** The position up to which changes were handed over. Thread-safe. */
     final ShardSequenceVector position() {
         return position;
     }
 
     final void moveTo(ShardSequenceVector place) {
         position = place;
-        read = place.total();
-    }
-
-    /** The number of operations before the position. Thread-safe. */
-    final long read() {
-        return read;
     }
 
     final @Nullable WalTailer follower() {

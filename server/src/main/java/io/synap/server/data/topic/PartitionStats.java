@@ -1,7 +1,6 @@
 package io.synap.server.data.topic;
 
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.EpochSequenceNumbers;
 
 /**
  * A copy of the state of a partition's room.
@@ -30,6 +29,6 @@ public record PartitionStats(
 
     /** The lag in events of a group with this committed offset. */
     public long lag(long committed) {
-        return committed >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(committed, firstOffset), nextOffset);
+        return StreamRoom.countFrom(committed, firstOffset, nextOffset, events);
     }
 }

@@ -52,7 +52,7 @@ final class ChangeFeedTest {
     }
 
     /** Takes whatever comes, and counts it as taken at once unless told otherwise. */
-    private static final class Taker implements ChangeFeedListener {
+    static final class Taker implements ChangeFeedListener {
         final List<ChangeFeedEntry> seen = Collections.synchronizedList(new ArrayList<>());
         final List<String> gaps = Collections.synchronizedList(new ArrayList<>());
         final CompletableFuture<SynapException> end = new CompletableFuture<>();

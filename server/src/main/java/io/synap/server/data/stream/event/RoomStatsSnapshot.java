@@ -4,7 +4,6 @@ import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -106,11 +105,11 @@ public record RoomStatsSnapshot(
                 .name("subscriber_count")
                 .number(subscribers)
                 .name("total_published")
-                .number(EpochSequenceNumbers.count(nextOffset))
+                .number(entriesAdded)
                 .name("total_consumed")
                 .number(consumed)
                 .name("dropped")
-                .number(EpochSequenceNumbers.count(nextOffset) - length)
+                .number(entriesAdded - length)
                 .name("created_at")
                 .number(created)
                 .name("generation")
