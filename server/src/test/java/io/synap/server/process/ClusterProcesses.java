@@ -338,11 +338,21 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Waits until a member says that it leads. */
     int awaitLeader() {
         int[] leader = {-1};
-        Eventually.untilAskingRarely(() -> {
-            leader[0] = leader();
-            return leader[0] >= 0;
-        });
+        try {
+            Eventually.untilAskingRarely(() -> {
+                leader[0] = leader();
+                return leader[0] >= 0;
+            });
+        } catch (AssertionError timeout) {
+            throw new AssertionError("no member leads" + logs(), timeout);
+        }
         return leader[0];
+    }
+
+    private String logs() {
+        return IntStream.range(0, COUNT)
+                .mapToObj(i -> "\nn" + i + ", " + get(i).process() + ":\n" + get(i).log())
+                .collect(Collectors.joining());
     }
 
     private int leader() {
