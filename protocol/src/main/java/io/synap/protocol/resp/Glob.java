@@ -12,19 +12,48 @@ import java.util.BitSet;
  * backslash escapes the next character. Immutable, thread-safe.
  *
  * <p>After a mismatch only the last star is tried again: whatever an earlier star could match in addition, the last one
- * can match too. So the time is at most pattern length times text length, however many stars there are. A long
- * pattern is shortened first, so that a short text never takes long.
+ * can match too. What follows the pattern's last star is compared once, with the end of the text. If the parts between
+ * stars need much backtracking, the bit-parallel Shift-And algorithm continues, with one pass over the text for 64
+ * symbols. A symbol is what matches one byte. A long pattern is shortened first, so that a short text never takes long.
  */
 public final class Glob {
     /** The length of a negated class that lists every byte with an escape. */
     private static final int CLASS_BYTES_MAX = 3 + 2 * 256;
 
+    /** Backtracking may discard this many bytes of the pattern for each byte of the text. */
+    private static final int BACKTRACKED_PER_BYTE_MAX = 16;
+
     private final byte[] pattern;
     private final boolean everything;
+
+    /** The position of the last star; -1 if there is none. */
+    private final int lastStar;
+
+    /** The number of symbols after the last star. */
+    private final int suffixLength;
 
     public Glob(byte[] pattern) {
         this.pattern = pattern.length <= CLASS_BYTES_MAX ? pattern.clone() : shortened(pattern);
         this.everything = pattern.length == 1 && pattern[0] == '*';
+        int star = -1;
+        int symbols = 0;
+        for (int at = 0; at < this.pattern.length; at = endOfSymbol(at)) {
+            symbols++;
+            if (this.pattern[at] == '*') {
+                star = at;
+                symbols = 0;
+            }
+        }
+        this.lastStar = star;
+        this.suffixLength = symbols;
+    }
+
+    private int endOfSymbol(int at) {
+        return switch (pattern[at]) {
+            case '[' -> readClass(pattern, at, new BitSet(256));
+            case '\\' -> Math.min(at + 2, pattern.length);
+            default -> at + 1;
+        };
     }
 
     /** The same pattern without repeated stars, and without repeated members in its long classes. */
@@ -47,11 +76,17 @@ public final class Glob {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /** Reads a class as {@link #oneOf} does, and returns the position after it. */
-    private static int copyClass(byte[] pattern, int bracket, ByteBuffer out) {
-        int members = bracket + (bracket + 1 < pattern.length && pattern[bracket + 1] == '^' ? 2 : 1);
-        BitSet listed = new BitSet(256);
-        int at = members;
+    private static boolean isNegated(byte[] pattern, int bracket) {
+        return bracket + 1 < pattern.length && pattern[bracket + 1] == '^';
+    }
+
+    /**
+     * Reads a class as {@link #oneOf} does, and returns the position after it.
+     *
+     * @param listed gets its members, counted from {@link Byte#MIN_VALUE}
+     */
+    private static int readClass(byte[] pattern, int bracket, BitSet listed) {
+        int at = bracket + (isNegated(pattern, bracket) ? 2 : 1);
         for (; at < pattern.length && pattern[at] != ']'; at++) {
             byte first = pattern[at];
             if (first == '\\' && at + 1 < pattern.length) {
@@ -62,11 +97,17 @@ public final class Glob {
             listed.set(
                     Math.min(first, pattern[at]) - Byte.MIN_VALUE, Math.max(first, pattern[at]) - Byte.MIN_VALUE + 1);
         }
-        int end = Math.min(at + 1, pattern.length);
+        return Math.min(at + 1, pattern.length);
+    }
+
+    /** Returns the position after the class. */
+    private static int copyClass(byte[] pattern, int bracket, ByteBuffer out) {
+        BitSet listed = new BitSet(256);
+        int end = readClass(pattern, bracket, listed);
         if (end - bracket <= CLASS_BYTES_MAX) {
             out.put(pattern, bracket, end - bracket);
         } else {
-            out.put(pattern, bracket, members - bracket);
+            out.put(pattern, bracket, isNegated(pattern, bracket) ? 2 : 1);
             listed.stream().forEach(each -> out.put((byte) '\\').put((byte) (each + Byte.MIN_VALUE)));
             out.put((byte) ']');
         }
@@ -111,11 +152,12 @@ public final class Glob {
         int in = 0;
         int starAt = -1;
         int starIn = 0;
+        long backtracked = 0;
         while (in < length) {
+            if (at == lastStar) {
+                return length - in >= suffixLength && matchesSuffix(text + length - suffixLength);
+            }
             if (at < pattern.length && pattern[at] == '*') {
-                if (at == pattern.length - 1) {
-                    return true;
-                }
                 starAt = at++;
                 starIn = in;
                 continue;
@@ -125,6 +167,10 @@ public final class Glob {
                 at = next;
                 in++;
             } else if (starAt >= 0) {
+                backtracked += at - starAt;
+                if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length) {
+                    return matchesBitParallel(starAt + 1, text + starIn, length - starIn);
+                }
                 at = starAt + 1;
                 in = ++starIn;
             } else {
@@ -135,6 +181,69 @@ public final class Glob {
             at++;
         }
         return at == pattern.length;
+    }
+
+    private boolean matchesSuffix(long suffix) {
+        int at = lastStar + 1;
+        for (int in = 0; in < suffixLength && at >= 0; in++) {
+            at = one(at, RawMemory.getByte(suffix + in));
+        }
+        return at >= 0;
+    }
+
+    /** Whether the rest of the pattern matches. It starts with a symbol, and a star precedes it. */
+    private boolean matchesBitParallel(int from, long text, int length) {
+        // Bit n says that the pattern so far can match the first n bytes.
+        long[] ends = new long[length / Long.SIZE + 1];
+        Arrays.fill(ends, -1);
+        long[] masks = new long[256];
+        int firstWord = 0;
+        for (int at = from; at < pattern.length; ) {
+            Arrays.fill(masks, 0);
+            long beforeStar = 0;
+            long last = 0;
+            for (long bit = 1; bit != 0 && at < pattern.length; bit <<= 1) {
+                for (at = addSymbol(at, bit, masks); at < pattern.length && pattern[at] == '*'; at++) {
+                    beforeStar |= bit;
+                }
+                last = bit;
+            }
+            long state = 0;
+            for (int word = firstWord; word < ends.length; word++) {
+                long starts = ends[word];
+                long matched = 0;
+                int offset = word * Long.SIZE;
+                int bytes = Math.min(Long.SIZE, length - offset);
+                for (int i = 0; i < bytes; i++) {
+                    matched |= (state & last) == 0 ? 0 : 1L << i;
+                    long mask = masks[RawMemory.getByte(text + offset + i) - Byte.MIN_VALUE];
+                    state = (((state << 1) | ((starts >>> i) & 1)) & mask) | (state & beforeStar);
+                }
+                ends[word] = bytes < Long.SIZE && (state & last) != 0 ? matched | (1L << bytes) : matched;
+            }
+            while (ends[firstWord] == 0) {
+                if (++firstWord == ends.length) {
+                    return false;
+                }
+            }
+        }
+        return ((ends[length / Long.SIZE] >>> (length % Long.SIZE)) & 1) != 0;
+    }
+
+    /** Sets a bit in the mask of each byte that a symbol matches, and returns the position after the symbol. */
+    private int addSymbol(int at, long bit, long[] masks) {
+        if (pattern[at] != '?' && pattern[at] != '[') {
+            int end = endOfSymbol(at);
+            masks[pattern[end - 1] - Byte.MIN_VALUE] |= bit;
+            return end;
+        }
+        BitSet listed = new BitSet(256);
+        int end = pattern[at] == '?' ? at + 1 : readClass(pattern, at, listed);
+        boolean negated = pattern[at] == '?' || isNegated(pattern, at);
+        for (int each = 0; each < masks.length; each++) {
+            masks[each] |= listed.get(each) == negated ? 0 : bit;
+        }
+        return end;
     }
 
     /** Matches one byte; returns the next position in the pattern, or -1 if the byte does not match. */

@@ -3,11 +3,15 @@ package io.synap.protocol.resp;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Long patterns, which are shortened before the first match. */
+/** Long patterns and long texts. */
 final class GlobTest {
     private static final long SEED = Long.getLong("synap.seed", 1);
     private static final String LETTERS = "ab-^]\\*?[\u00e9";
@@ -49,5 +53,63 @@ final class GlobTest {
             assertThat(glob.matches("customer:" + i)).isTrue();
             assertThat(glob.matches(i + ":customer")).isFalse();
         }
+    }
+
+    @Test
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aLongPartOfAPatternIsNotComparedAtEveryPositionOfALongText() {
+        String text = "a".repeat(1 << 16);
+        String symbols = "[bcdefghijklmnopqrstuvwxyz0123456789a]".repeat(1 << 15);
+        for (String end : new String[] {"b", "b*"}) {
+            Glob glob = glob("*" + symbols + end);
+            assertThat(glob.matches(text)).isFalse();
+            assertThat(glob.matches(text + "b")).isTrue();
+        }
+    }
+
+    /** The texts repeat one letter, so that many patterns exceed the limit of backtracking. */
+    @Test
+    void aPatternMatchesWhatTheSequenceOfItsSymbolsMatches() {
+        Random random = new Random(SEED);
+        String[] symbols = {"a", "?", "\\a", "[a-b]", "[^*]", "[\u00e9a]", "*", "b", "\\*", "[^a]", "\u00e9", "[]"};
+        int matched = 0;
+        for (int i = 0; i < 1000; i++) {
+            StringBuilder text = new StringBuilder();
+            for (int left = random.nextInt(400); left > 0; left--) {
+                text.append(random.nextInt(60) > 0 ? 'a' : "b*\u00e9".charAt(random.nextInt(3)));
+            }
+            List<String> pattern = new ArrayList<>(List.of("*"));
+            for (int left = random.nextInt(150); left > 0; left--) {
+                pattern.add(random.nextInt(40) > 0 ? symbols[random.nextInt(6)] : symbols[6 + random.nextInt(6)]);
+            }
+            pattern.add(symbols[5 + random.nextInt(2)]);
+            boolean expected = matches(pattern, text.toString());
+            matched += expected ? 1 : 0;
+            assertThat(glob(String.join("", pattern)).matches(text.toString()))
+                    .as("seed %d: %s on %s", SEED, pattern, text)
+                    .isEqualTo(expected);
+        }
+        assertThat(matched).isBetween(50, 950);
+    }
+
+    /** {@code ends[n]} says that the symbols so far match n characters. */
+    private static boolean matches(List<String> symbols, String text) {
+        boolean[] ends = new boolean[text.length() + 1];
+        ends[0] = true;
+        for (String symbol : symbols) {
+            Glob single = glob(symbol);
+            Map<Character, Boolean> accepted = new HashMap<>();
+            boolean star = symbol.equals("*");
+            boolean[] next = new boolean[ends.length];
+            next[0] = star && ends[0];
+            for (int n = 1; n < ends.length; n++) {
+                next[n] = star
+                        ? ends[n] || next[n - 1]
+                        : ends[n - 1]
+                                && accepted.computeIfAbsent(text.charAt(n - 1), each -> single.matches("" + each));
+            }
+            ends = next;
+        }
+        return ends[text.length()];
     }
 }
