@@ -41,6 +41,9 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     /** The deferred result depends on data that other clients may write. */
     protected void awaitsData() {}
 
+    /** The stage refers to this call until it completes, also after a disconnect. */
+    protected void retainedBy(CompletionStage<?> stage) {}
+
     /** Writes what follows the result. */
     protected void endResult() {}
 
@@ -133,6 +136,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     @Override
     public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         markDeferred();
+        retainedBy(stage);
         commandLoop().runner().await(this, stage, reply.andThen(value -> endResult()));
     }
 

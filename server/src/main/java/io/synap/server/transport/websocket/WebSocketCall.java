@@ -1,6 +1,8 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
@@ -11,6 +13,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.BufferedResultEncoder;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** A call of a client on its WebSocket. Confined to its event loop. */
@@ -92,6 +95,15 @@ abstract class WebSocketCall extends ConnectionCommandCall {
         waitsLocally = true;
         who().noteSubscription();
         connection.commands().deferred().awaitsData(this);
+    }
+
+    /** Only for commands that need no login: their stages always complete, so the memory is always released. */
+    @Override
+    protected void retainedBy(CompletionStage<?> stage) {
+        CommandSpec known = command();
+        if (known != null && known.has(RedisCommandFlag.NO_AUTH)) {
+            connection.commands().countMemoryUntil(this, stage);
+        }
     }
 
     /** Whether it was authorized on this node, and waits for data. */

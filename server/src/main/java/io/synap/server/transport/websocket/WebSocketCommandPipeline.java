@@ -13,6 +13,7 @@ import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.ShardGroupConnector;
 import java.util.ArrayDeque;
 import java.util.IdentityHashMap;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -479,6 +480,13 @@ final class WebSocketCommandPipeline {
         releaseMemory();
         if (deferred != null) {
             deferred.clientDisconnected();
+        }
+    }
+
+    void countMemoryUntil(WebSocketCall call, CompletionStage<?> stage) {
+        WebSocketHeapReservation taken = memory == null ? null : memory.get(call);
+        if (taken != null) {
+            taken.keepUntil(stage, connection.executor());
         }
     }
 

@@ -5,10 +5,16 @@ import io.synap.server.core.security.AuditLog;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** The accounts of a node without any. */
 public final class TestAccounts {
     private TestAccounts() {}
+
+    /** No password is verified before the future completes. */
+    public static void holdLogins(AccountAuthenticator accounts, CompletableFuture<?> until) {
+        var _ = accounts.logins().run(until::join);
+    }
 
     public static AccountAuthenticator of(DataNode node) {
         SecureRandom random = new SecureRandom();

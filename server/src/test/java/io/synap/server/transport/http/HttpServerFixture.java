@@ -102,6 +102,7 @@ final class HttpServerFixture implements AutoCloseable {
 
     final FakeAdmin admin = new FakeAdmin();
     final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
+    final HandlerDependencies services;
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
     private final DataNode node;
@@ -258,7 +259,7 @@ final class HttpServerFixture implements AutoCloseable {
                 node, gated && majority != null ? majority.persistence() : kept, ChangeFeedLimits.DEFAULTS);
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(webSockets.buffersBytesMax());
         logs = logs(node);
-        HandlerDependencies services = services(node, control, feed, admin, pubSub, logs);
+        services = services(node, control, feed, admin, pubSub, logs);
         logs.open(services, AuditLog.NONE, vertx, false);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
