@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.FakeHeap;
+import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.StreamEntryID;
 import redis.clients.jedis.args.GeoUnit;
@@ -224,6 +227,30 @@ final class AccountServerTest {
             return status("GET", "/api/v1/streams/" + name, ADMIN, "") == 200;
         } catch (Exception failed) {
             throw new AssertionError(failed);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRedirectBreaksWhenOneOfItsConnectionsLogsInAsAnotherUser(boolean ofTarget) throws IOException {
+        try (RawRespConnection admin = new RawRespConnection(server.respPort());
+                RawRespConnection cache = new RawRespConnection(server.respPort());
+                RawRespConnection target = new RawRespConnection(server.respPort())) {
+            admin.call("AUTH", ADMIN_KEY);
+            admin.call("ACL", "SETUSER", "ann", "on", ">correct horse", "~ann:*", "+@read");
+            admin.call("ACL", "SETUSER", "bob", "on", ">correct horse", "~bob:*", "+@read");
+            cache.call("HELLO", "3", "AUTH", "ann", "correct horse");
+            target.call("HELLO", "3", "AUTH", "ann", "correct horse");
+            String id = target.call("CLIENT", "ID").strip().substring(1);
+            cache.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", id);
+            admin.call("SET", "ann:1", "v");
+            assertThat(target.reply()).contains("ann:1");
+
+            (ofTarget ? target : cache).call("AUTH", "bob", "correct horse");
+            admin.call("MSET", "ann:2", "v", "bob:2", "v");
+
+            assertThat(target.call("PING")).isEqualTo("+PONG\r\n");
+            assertThat(cache.reply()).contains("tracking-redir-broken");
         }
     }
 

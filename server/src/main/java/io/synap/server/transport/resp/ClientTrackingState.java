@@ -159,10 +159,17 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
+    /** Another user must not get names, nor messages that it does not expect. Thread-safe. */
+    public static boolean mayRedirect(RespClientState from, RespClientState to) {
+        return from.identity().rights().isUnlimited()
+                || from.identity().account().equals(to.identity().account());
+    }
+
+    /** A redirect is broken if its target has closed, or if either connection has logged in as another user. */
     private @Nullable TrackingInvalidationQueue target(RespConnection own) {
         long redirect = options.redirect;
         RespConnection target = redirect == 0 ? own : clients.byId(redirect);
-        if (target != null) {
+        if (target != null && (redirect == 0 || mayRedirect(own.client(), target.client()))) {
             return target.client().invalidations(target);
         }
         redirectBroken = true;

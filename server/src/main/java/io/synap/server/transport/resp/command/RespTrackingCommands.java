@@ -84,16 +84,10 @@ final class RespTrackingCommands {
             throw RespCommandContext.error("REDIRECT needs a connection to the leader of the cluster");
         }
         RespConnection target = call.loop().shared().clients().byId(id);
-        // Another user must not get names, nor messages that it does not expect.
-        if (target == null || !mayRedirect(call.connection().client(), target.client())) {
+        if (target == null || !ClientTrackingState.mayRedirect(call.connection().client(), target.client())) {
             throw RespCommandContext.error("The client ID you want redirect to does not exist");
         }
         return id;
-    }
-
-    private static boolean mayRedirect(RespClientState from, RespClientState to) {
-        return from.identity().rights().isUnlimited()
-                || from.identity().account().equals(to.identity().account());
     }
 
     private static Mode mode(List<String> words, boolean hasPrefixes, @Nullable Mode present) {
