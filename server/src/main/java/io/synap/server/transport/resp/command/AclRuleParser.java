@@ -230,7 +230,7 @@ final class AclRuleParser {
                 // Keys and channels of a user without commands need not be stored.
                 adds = false;
                 others.clear();
-            } else if (!category.contains(Permission.ADMIN)) {
+            } else {
                 withdrawFromOthers(category);
             }
         }

@@ -115,6 +115,8 @@ final class AclRuleParserTest {
     @CsvSource(delimiter = '|', textBlock = """
         kv:b        | write | ~a +@read +@write -@write | kv:a=read queue:a=read stream:a=read
         kv:b        | admin | ~a +@read -@write         | kv:b=read kv:a=read queue:a=read stream:a=read
+        logs        | admin | &a +@read -@admin         | logs=read,write,configure pubsub:a=read
+        cluster     | admin | &a +@read -@admin         | cluster=read,write,configure pubsub:a=read
         queue:b     | inspect | &a +@write -@read       | pubsub:a=write,configure
         stream      | read  | resetkeys &a +@read       | pubsub:a=read
         logs:b      | read  | resetkeys resetchannels   | logs:b=read
