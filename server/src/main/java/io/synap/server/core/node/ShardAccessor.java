@@ -297,6 +297,7 @@ public final class ShardAccessor {
     /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
         history.beginCommand();
+        notifications.beginCommand();
         used = 0;
         event = null;
         hasChanged = false;

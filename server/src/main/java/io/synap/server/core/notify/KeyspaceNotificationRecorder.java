@@ -112,6 +112,11 @@ public final class KeyspaceNotificationRecorder {
         readsOld = wantsMisses();
     }
 
+    /** Ends {@link #readsOld} of an earlier command, which may have been refused before its operation. */
+    public void beginCommand() {
+        readsOld = false;
+    }
+
     /** Records a miss, unless there is a room with this name; {@link #commit} follows. */
     public void missed(Shard shard, int inDatabase, long name, int length, long now) {
         database = inDatabase;

@@ -105,6 +105,9 @@ final class RespCommandDispatcher {
             LOG.error("connection {}: a command failed", connection.client().id(), fault);
             reply.rewind();
             refuse(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
+        } finally {
+            // The command may not have reached the rate limit.
+            connection.client().counted(false);
         }
         end(connection, command, arguments, reply.errors() != errors);
         return true;
