@@ -19,7 +19,6 @@ import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.transport.Transport;
 import java.io.IOException;
@@ -89,11 +88,7 @@ final class LogWorkerCommand {
     /** Returns the address, with the port that the system has chosen for 0. */
     private static String serve(ServerAddress address, ExtensionMetricSource metrics)
             throws IOException, InterruptedException {
-        Vertx vertx = VertxInternals.create(
-                new VertxOptions()
-                        .setEventLoopPoolSize(1)
-                        .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)),
-                Transport.NIO);
+        Vertx vertx = VertxInternals.create(new VertxOptions().setEventLoopPoolSize(1), Transport.NIO);
         try {
             return address.host() + ":"
                     + vertx.createHttpServer(new HttpServerOptions().setIdleTimeout(METRICS_IDLE_SECONDS))
