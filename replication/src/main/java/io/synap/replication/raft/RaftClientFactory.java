@@ -14,6 +14,10 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.security.TlsConf.CertificatesConf;
+import org.apache.ratis.security.TlsConf.PrivateKeyConf;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
@@ -35,10 +39,23 @@ final class RaftClientFactory {
     Parameters parameters() {
         Parameters parameters = new Parameters();
         if (tls != null) {
-            GrpcConfigKeys.TLS.setConf(
-                    parameters, new GrpcTlsConfig(tls.key(), tls.certificate(), tls.authorities(), true));
+            GrpcConfigKeys.TLS.setConf(parameters, mutualTls(tls));
         }
         return parameters;
+    }
+
+    /** Ratis' default is its native OpenSSL, which cannot be loaded if java.io.tmpdir is read-only or noexec. */
+    private static GrpcTlsConfig mutualTls(RaftGroupClient.Tls tls) {
+        if (OpenSsl.isAvailable()) {
+            return new GrpcTlsConfig(tls.key(), tls.certificate(), tls.authorities(), true);
+        }
+        return GrpcTlsConfig.newBuilder()
+                .setSslProvider(SslProvider.JDK)
+                .setPrivateKey(new PrivateKeyConf(tls.key()))
+                .setKeyCertificates(new CertificatesConf(tls.certificate()))
+                .setTrustCertificates(new CertificatesConf(tls.authorities()))
+                .setMutualTls(true)
+                .build();
     }
 
     RaftClient create(RaftGroup group, RaftPeerId member, TimeDuration timeout) {
