@@ -84,14 +84,6 @@ class JobsTest {
     }
 
     @Test
-    void jobThatItsQueueRefusesIsInTheHistory() {
-        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
-        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
-
-        assertThat(jobs.await(jobs.run("{}"), "cancelled").toString()).contains("the queue has refused");
-    }
-
-    @Test
     void attemptsThatNoLookHasSeenAreCounted() {
         JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         service.stop();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.queue.PurgeScope;
+import io.synap.client.queue.QueueSettings;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.jobs.JobCounters;
@@ -95,6 +96,14 @@ class SchedulesTest {
                 .isEqualTo(
                         ticks(LongStream.rangeClosed(outage - 1 - kept, outage).toArray()));
         assertThat(jobs.get(schedule).path("last_missed_ms").asLong()).isEqualTo(CLOCK.millis() - (2 + kept) * 1000L);
+    }
+
+    @Test
+    void aTickThatItsQueueRefusesIsInTheHistory() {
+        create("'cron':'* * * * * *'");
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
+        pass(Duration.ofSeconds(1));
+        assertThat(jobs.await(ticks(1).getFirst(), "cancelled").toString()).contains("the queue has refused");
     }
 
     @Test
