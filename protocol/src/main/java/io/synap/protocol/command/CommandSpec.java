@@ -270,9 +270,12 @@ public final class CommandSpec {
         return has(CommandTrait.RETURNS_DATA);
     }
 
-    /** Whether it delivers messages of a queue, or events of a group, to a consumer. */
+    /** Whether it delivers messages of a queue, or events of a group, to a consumer. A claim does not. */
     public boolean receives() {
-        return writes() && returnsData() && (family == CommandFamily.QUEUE || family == CommandFamily.STREAM);
+        return writes()
+                && returnsData()
+                && waits()
+                && (family == CommandFamily.QUEUE || family == CommandFamily.STREAM);
     }
 
     /** Whether it changes what is stored. */

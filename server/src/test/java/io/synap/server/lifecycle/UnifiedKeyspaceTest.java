@@ -180,6 +180,23 @@ class UnifiedKeyspaceTest {
         assertThat(call("PEXPIRETIME room")).isEqualTo("4000000000000");
     }
 
+    @Test
+    void aRefusedClaimStopsTheRemovalOfThePendingEvents() throws Exception {
+        call("XADD claimed 1-1 f v");
+        call("XGROUP CREATE claimed g 0");
+        call("XREADGROUP GROUP g old STREAMS claimed >");
+        String fill =
+                "local n = 0 repeat n = n + 1 until redis.pcall('XGROUP', 'CREATECONSUMER', KEYS[1], 'g', n) ~= 1";
+        redis.call("EVAL", fill, "1", "claimed");
+
+        call("MULTI");
+        call("XAUTOCLAIM claimed g other 0 0");
+        call("XGROUP DELCONSUMER claimed g old");
+        call("EXEC");
+
+        assertThat(call("XPENDING claimed g - + 1")).contains("1-1", "old");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"direct", "script", "json"})
     void aRefusedReceiveDoesNotStopTheAcknowledgementInItsTransaction(String room) throws Exception {
