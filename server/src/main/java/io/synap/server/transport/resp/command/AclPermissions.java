@@ -163,10 +163,12 @@ record AclPermissions(
                 : keys.stream().map(Keys::pattern).toList();
     }
 
-    /** Whether it has what remains of {@code +@all}, or of channels with more commands than the keys allow. */
+    /**
+     * Whether it has what remains of {@code +@all -@dangerous}, or of channels with more commands than the keys allow. An
+     * administrator does not count, because it can give itself any grant.
+     */
     boolean mayHaveHadMoreCommands() {
         return deniesDangerous
-                || commands.contains(Permission.ADMIN)
                 || others.stream()
                         .anyMatch(grant -> grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")
                                 && grant.permissions().equals(DATA));

@@ -154,10 +154,16 @@ final class AclRuleParserTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"+@write", "+@all"})
+    void writeCanBeWithdrawnFromAnAdministratorAndGivenAgain(String rules) {
+        User user = applied(NEW, "~* &* +@all");
+
+        assertThat(applied(applied(user, "-@write"), rules).grants())
+                .containsExactlyInAnyOrderElementsOf(user.grants());
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        %R~a +@all                | +@write
-        %R~a +@all                | -@all +@all
-        %W~a +@all                | +@read
         %R~a +@all -@dangerous    | ~b +@all -@dangerous
         %R~a &b +@read +@write    | +@write
         %R~a +@read               | %W~b +@write
