@@ -99,7 +99,8 @@ public final class TestServer {
                 new HashMap<>(Map.of("cluster.enabled", true, "cluster.nodes", List.of("n1@127.0.0.1:1")));
         Path own = loaded.config().persistence().enabled() ? null : TempDirectories.temporary("late-majority");
         if (own != null) {
-            member.putAll(Map.of("persistence.enabled", true, "persistence.dir", own));
+            // As without persistence, log projects stay in memory.
+            member.putAll(Map.of("persistence.enabled", true, "persistence.dir", own, "logs.history_memory_bytes", 0L));
         }
         return SynapServer.start(
                 new LiveSettings(loaded).with(member),

@@ -72,7 +72,7 @@ class HistorySettingTest {
 
     @Test
     void singleServerRaisesItsLevelWithTheFirstRoomThatHasHistory() throws IOException {
-        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster raises its level by itself");
+        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (HistoryServer server = new HistoryServer(data)) {
             JsonNode plain = server.http
                     .send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":0}}")
@@ -123,7 +123,7 @@ class HistorySettingTest {
 
     @Test
     void settingNeedsPersistence() {
-        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster has persistence");
+        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         for (String path : List.of("/stream/no-disk", "/api/v1/topics/no-disk")) {
             assertThat(LogServerFixture.shared()
                             .post(path, "{\"retention\":{\"memory_bytes\":5}}")
@@ -155,6 +155,7 @@ class HistorySettingTest {
     /** A backup has the file only under its present name. */
     @Test
     void runWhoseFileIsLostUnnoticedKeepsItsName(@TempDir Path backup) throws IOException {
+        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no repair finds that a file is lost");
         try (HistoryServer server = new HistoryServer(data)) {
             server.append("r", 0, EVENTS_PER_MB);
             var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");

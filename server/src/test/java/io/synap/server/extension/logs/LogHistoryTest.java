@@ -1,6 +1,7 @@
 package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -13,6 +14,7 @@ import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogHistoryQuota;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
+import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.extension.LogServerFixture;
@@ -183,6 +185,7 @@ class LogHistoryTest {
 
     @Test
     void aProjectInMemoryKeepsItsFormatAndTheFeatureLevelUntilItIsChanged() {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (LogServerFixture server = start("logs.history_memory_bytes=0")) {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();
         }
@@ -242,6 +245,7 @@ class LogHistoryTest {
 
     @Test
     void withoutPersistenceProjectsStayInMemory() {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         LogServerFixture server = LogServerFixture.shared();
         String id = LogServerFixture.newId();
 

@@ -16,9 +16,14 @@ import org.apache.lucene.util.IOUtils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Projects whose history files are lost keep working with the records that they still have. */
+@DisabledIfSystemProperty(
+        named = "synap.majority",
+        matches = "late",
+        disabledReason = "with a late majority no repair finds that a file is lost")
 class LostLogHistoryTest {
     private static final Duration WAIT = Duration.ofSeconds(10);
 
