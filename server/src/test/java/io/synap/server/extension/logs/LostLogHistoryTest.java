@@ -1,10 +1,12 @@
 package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
+import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
@@ -15,15 +17,11 @@ import java.time.Duration;
 import org.apache.lucene.util.IOUtils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Projects whose history files are lost keep working with the records that they still have. */
-@DisabledIfSystemProperty(
-        named = "synap.majority",
-        matches = "late",
-        disabledReason = "with a late majority no repair finds that a file is lost")
 class LostLogHistoryTest {
     private static final Duration WAIT = Duration.ofSeconds(10);
 
@@ -63,6 +61,11 @@ class LostLogHistoryTest {
         }
         IOUtils.rm(folder.resolve("history"), folder.resolve("log-index"));
         server = start();
+    }
+
+    @BeforeEach
+    void needsARepair() {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no repair finds that a file is lost");
     }
 
     @AfterAll
