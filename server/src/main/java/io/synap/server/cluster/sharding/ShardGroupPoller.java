@@ -127,11 +127,12 @@ final class ShardGroupPoller {
     /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */
     private void dropIfStale(int shard, long moves) throws IOException, InterruptedException {
         ShardPlacement own = node.engine().shard(shard).placement();
-        if (own.state() != State.SERVED || own.isSuperseded() || own.moves() >= moves) {
+        // Also a shard that is leaving: its target can be lost too, so the migration may never end.
+        if (own.isOwned() && MigrationTarget.isAfterTakeOver(moves, own)) {
+            writer.supersede(shard, own, group);
             return;
         }
-        if (MigrationTarget.isAfterTakeOver(moves, own)) {
-            writer.supersede(shard, own, group);
+        if (own.state() != State.SERVED || own.isSuperseded() || own.moves() >= moves) {
             return;
         }
         writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));

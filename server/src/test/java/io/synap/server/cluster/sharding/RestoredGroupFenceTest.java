@@ -10,6 +10,7 @@ import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -213,6 +214,36 @@ class RestoredGroupFenceTest {
         assertThat(groups.post(2, "/cluster/take-over", "{\"group\":2,\"lost\":[1]}"))
                 .startsWith("200");
         assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("old");
+    }
+
+    @Test
+    void lostGroupKeepsAShardThatWasLeavingForAnotherLostGroup() throws Exception {
+        int shard = ShardGroupCluster.shardOf("left");
+        groups.start(3);
+        groups.awaitLeader(3);
+        groups.add(3);
+        groups.awaitKnown(3);
+        groups.move("{left}", 2);
+        groups.stop(3);
+        new ShardMigrationCommitter(groups.node(2))
+                .setPlacement(shard, new ShardPlacement(State.SERVED, 0, 1), new ShardPlacement(State.LEAVING, 3, 2));
+        groups.stop(2);
+        assertThat(takeOver("\"lost\":[2,3]")).isEqualTo("200 {\"shards\":1}");
+
+        groups.start(2);
+        Eventually.until(() ->
+                groups.node(1).groups().leader(2) != null && groups.node(2).role() == ReplicationRole.PRIMARY);
+        Shard copy = groups.node(2).engine().shard(shard);
+        // Each poll sets the leader before it compares the shards, so the second one follows a complete comparison.
+        for (int poll = 0; poll < 2; poll++) {
+            groups.node(2).groups().leader(1, null);
+            Eventually.until(() -> groups.node(2).groups().leader(1) != null);
+        }
+        String moved = groups.tryMove("{left}", 2);
+
+        assertThat(copy.keyCount()).as(moved).isOne();
+        assertThat(moved).contains("take-over 2 --discard");
+        assertKeptButRefused(2, "left");
     }
 
     private void assertKeptButRefused(int group, String tag) {
