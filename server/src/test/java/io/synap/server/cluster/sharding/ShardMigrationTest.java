@@ -9,6 +9,7 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.Eventually;
+import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
@@ -331,6 +332,27 @@ class ShardMigrationTest {
         groups.move("{g1}", 2);
         assertThat(groups.call(2, "XLEN", "{g1}together/1")).isEqualTo(0L);
         assertThat(groups.post(1, "/command", create.formatted("{g1}together"))).contains("TOPIC_EXISTS");
+    }
+
+    @Test
+    void queuesAndRoomsMoveOnlyIfTheHeapOfTheTargetHoldsThem() {
+        groups.call(1, "SET", "{heap}key", "value");
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(61, 0);
+            groups.move("{heap}", 2);
+            groups.move("{heap}", 1);
+        }
+        String fill = "for i = 1, 500 do redis.call('qcreate', KEYS[1] .. i) end";
+        assertThat(groups.call(1, "EVAL", fill, "1", "{heap}jobs")).isNull();
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(59, 0);
+            assertThat(groups.tryMove("{heap}", 2)).startsWith("409").contains("group 2 has no heap", "-Xmx");
+            assertThat(groups.call(1, "QLEN", "{heap}jobs500")).isEqualTo(0L);
+
+            heap.collected(58, 0);
+            groups.move("{heap}", 2);
+            assertThat(groups.call(2, "QLEN", "{heap}jobs500")).isEqualTo(0L);
+        }
     }
 
     /** As if the leader had failed in the last step, before and after the other group has got everything. */

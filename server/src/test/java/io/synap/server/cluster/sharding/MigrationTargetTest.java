@@ -1,0 +1,147 @@
+package io.synap.server.cluster.sharding;
+
+import static io.synap.server.cluster.sharding.MigrationTarget.THEN_LOAD;
+import static io.synap.server.cluster.sharding.MigrationTarget.THEN_NOTHING;
+import static io.synap.server.cluster.sharding.MigrationTarget.THEN_SERVE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.operation.ShardMigrationFrames;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.PersistenceOptions;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogCapacity;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WriteAheadLog;
+import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.core.node.DataMemoryBudget;
+import io.synap.server.core.node.DataNode;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.SplittableRandom;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A target whose log has space only for removals. A member stops when that is used up. */
+@Timeout(60)
+final class MigrationTargetTest {
+    private static final int SHARD = 7;
+
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1 << 20));
+    private final NodePersistence persistence;
+    private final DataNode node;
+    private final MigrationTarget target;
+    private volatile LogCapacity capacity = LogCapacity.ENOUGH;
+    private long step;
+
+    MigrationTargetTest(@TempDir Path folder) throws IOException, InterruptedException {
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, 1 << 20, 1 << 20, 1000);
+        PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
+        persistence = NodePersistence.open(
+                folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new SecureRandom());
+        node = new DataNode(
+                engine,
+                withCapacity(persistence.log()),
+                true,
+                new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+                Clock.systemUTC(),
+                new SplittableRandom(1));
+        ShardMigrationCommitter writer = new ShardMigrationCommitter(node);
+        writer.setPlacement(SHARD, ShardPlacement.FIRST, new ShardPlacement(State.AWAY, 2, 0));
+        target = new MigrationTarget(node, writer);
+    }
+
+    private WriteAheadLog withCapacity(WriteAheadLog log) {
+        return (WriteAheadLog) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {WriteAheadLog.class},
+                (_, method, arguments) ->
+                        method.getName().equals("capacity") ? capacity : method.invoke(log, arguments));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        persistence.close();
+        engine.close();
+    }
+
+    @Test
+    void shardThatItsSourceServesIsRefused() throws Exception {
+        begin(false);
+        capacity = LogCapacity.REMOVALS_ONLY;
+        assertRefused(() -> chunk(THEN_NOTHING));
+        assertRefused(() -> chunk(THEN_LOAD));
+        assertRefused(() -> begin(false));
+        assertThat(engine.shard(SHARD).moveStep()).isEqualTo(step);
+    }
+
+    @Test
+    void cutoverCompletes() throws Exception {
+        begin(false);
+        chunk(THEN_LOAD);
+        capacity = LogCapacity.REMOVALS_ONLY;
+        chunk(THEN_NOTHING);
+        chunk(THEN_SERVE);
+        assertThat(engine.shard(SHARD).isServed()).isTrue();
+    }
+
+    @Test
+    void interruptedCutoverIsRepeated() throws Exception {
+        begin(false);
+        capacity = LogCapacity.REMOVALS_ONLY;
+        begin(true);
+        chunk(THEN_NOTHING);
+        chunk(THEN_SERVE);
+        assertThat(engine.shard(SHARD).isServed()).isTrue();
+    }
+
+    private static void assertRefused(ThrowingCallable request) {
+        assertThatThrownBy(request).isInstanceOf(RpcRefusedException.class).hasMessageContaining("no disk space");
+    }
+
+    /** As a version that sends no size of the heap. */
+    private void begin(boolean isLeaving) throws IOException, InterruptedException {
+        Body response = target.begin(input(out -> {
+            out.writeInt(SHARD);
+            out.writeInt(2);
+            out.writeLong(0);
+            out.writeBoolean(isLeaving);
+            out.writeLong(0);
+            out.writeLong(node.time().now());
+            out.writeInt(1);
+        }));
+        step = input(response).readLong();
+    }
+
+    /** Sends the end of an empty image. */
+    private void chunk(int then) throws IOException, InterruptedException {
+        Body response = target.receiveChunk(input(out -> {
+            out.writeInt(SHARD);
+            out.writeLong(step);
+            out.writeByte(then);
+            out.writeLong(0);
+            out.write(new byte[ShardMigrationFrames.HEADER_BYTES]);
+        }));
+        step = input(response).readLong();
+    }
+
+    private static DataInputStream input(Body body) throws IOException {
+        return ShardLeaderClient.input(ByteBuffer.wrap(ShardGroupRpcCodec.bytes(body)));
+    }
+}
