@@ -55,6 +55,10 @@ final class MigrationSource {
     private static final int ROUNDS_MAX = 20;
     private static final long LOG_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long ROOM_HEAP_BYTES = 400;
+    private static final long QUEUE_HEAP_BYTES = 2_400;
+    private static final long GROUP_HEAP_BYTES = 1_500;
+
     private final DataNode node;
     private final OperationLog log;
     private final ShardMigrationCommitter writer;
@@ -109,7 +113,7 @@ final class MigrationSource {
         // What follows relies on what the group has committed, not on what only this node has executed.
         writer.commit(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
         level = node.featureLevel().inUse();
-        DataInputStream begun = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
+        DataInputStream begun = begin(leaving.moves() - 1, isLeaving, shard);
         step = begun.readLong();
         if (step == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
             throw new RpcRefusedException("group " + to + " knows of later moves of shard " + index
@@ -152,16 +156,25 @@ final class MigrationSource {
         }
     }
 
-    private DataInputStream begin(long moves, boolean isLeaving, long bytes) throws IOException {
+    private DataInputStream begin(long moves, boolean isLeaving, Shard shard) throws IOException {
         return target.call(MigrationTarget.BEGIN, out -> {
             out.writeInt(index);
             out.writeInt(node.groups().self());
             out.writeLong(moves);
             out.writeBoolean(isLeaving);
-            out.writeLong(bytes);
+            out.writeLong(shard.usedBytes());
             out.writeLong(node.time().now());
             out.writeInt(level);
+            out.writeLong(heapBytes(shard));
         });
+    }
+
+    /** An estimate, without consumers and the names of objects. */
+    private static long heapBytes(Shard shard) {
+        return ROOM_HEAP_BYTES * shard.streams().roomCount()
+                + QUEUE_HEAP_BYTES * shard.queues().count()
+                + GROUP_HEAP_BYTES
+                        * (shard.streams().groupCount() + shard.topics().groupCount());
     }
 
     private void sendWhileServed(ShardPlacement first, ShardPlacement leaving)

@@ -8,6 +8,7 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.tiering.RunId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -15,7 +16,9 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.slf4j.Logger;
@@ -59,6 +62,9 @@ final class MigrationTarget {
     private final ShardMigrationCommitter writer;
     private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
 
+    /** The shards whose image is arriving while their source serves them. */
+    private final Set<Integer> beforeFirstLoad = ConcurrentHashMap.newKeySet();
+
     MigrationTarget(DataNode node, ShardMigrationCommitter writer) {
         this.node = node;
         this.writer = writer;
@@ -81,10 +87,15 @@ final class MigrationTarget {
         long bytes = in.readLong();
         long time = in.readLong();
         int level = in.readInt();
+        // Earlier versions do not send it.
+        long heapBytes = in.available() > 0 ? in.readLong() : 0;
         Shard shard = node.engine().shard(index);
         // Nobody else can serve a shard that is leaving.
-        if (!isLeaving) {
-            ensureFits(bytes - shard.usedBytes(), time, level);
+        if (isLeaving) {
+            beforeFirstLoad.remove(index);
+        } else {
+            ensureFits(bytes - shard.usedBytes(), heapBytes, time, level);
+            beforeFirstLoad.add(index);
         }
         lastRequestNanos.set(index, System.nanoTime());
         long[] step = {ALREADY_MIGRATED};
@@ -108,12 +119,17 @@ final class MigrationTarget {
         };
     }
 
-    private void ensureFits(long bytes, long time, int level) throws IOException {
+    private void ensureFits(long bytes, long heapBytes, long time, int level) throws IOException {
         String group = "group " + node.groups().self();
         DataMemoryBudget budget = node.budget();
         if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
             throw new RpcRefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
         }
+        if (heapBytes > 0 && RetainedHeapLimit.isReachedWith(heapBytes)) {
+            throw new RpcRefusedException(group + " has no heap for " + heapBytes + " more bytes of queues, rooms and"
+                    + " groups; set a larger one with SYNAP_JAVA_OPTS=-Xmx");
+        }
+        writer.ensureDiskSpace();
         if (!node.featureLevel().allows(level)) {
             String lacks = group + " does not have feature level " + level;
             // A leader raises the level a moment after its election, so the sender tries again.
@@ -162,6 +178,13 @@ final class MigrationTarget {
         int then = in.readByte();
         long sequence = in.readLong();
         Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
+        // Any other chunk can belong to the cutover, which may use the reserve of the log.
+        if (then == THEN_LOAD || (then == THEN_NOTHING && beforeFirstLoad.contains(index))) {
+            writer.ensureDiskSpace();
+        }
+        if (then != THEN_NOTHING) {
+            beforeFirstLoad.remove(index);
+        }
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
         writer.commit(1L << index, operations -> {

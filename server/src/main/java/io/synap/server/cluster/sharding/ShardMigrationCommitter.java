@@ -86,6 +86,15 @@ final class ShardMigrationCommitter {
         LOG.error("{}", node.groups().describeSuperseded(shard));
     }
 
+    /** @throws RpcRefusedException if the rest of the log is reserved for removals */
+    synchronized void ensureDiskSpace() throws RpcRefusedException {
+        try {
+            access.ensureDiskSpace();
+        } catch (SynapException full) {
+            throw new RpcRefusedException("group " + node.groups().self() + " has no disk space for the shard");
+        }
+    }
+
     /** Returns when a majority has all that was executed until now. */
     void awaitCommitted() throws IOException, InterruptedException {
         await(observeAll());

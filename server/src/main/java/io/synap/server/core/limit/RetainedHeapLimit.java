@@ -142,8 +142,13 @@ public final class RetainedHeapLimit {
 
     /** Whether nothing may be added that outlasts its request. */
     public static boolean isReached() {
+        return isReachedWith(0);
+    }
+
+    /** Whether further objects of this size would exceed the limit. */
+    public static boolean isReachedWith(long bytes) {
         RetainedHeapLimit limit = ofProcess;
-        return limit != null && limit.exceeds(limit.fullBytes);
+        return limit != null && limit.exceeds(limit.fullBytes - bytes);
     }
 
     /** Whether not even that may be added which another member has admitted. Its subscriptions have to end. */
