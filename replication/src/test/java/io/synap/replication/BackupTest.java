@@ -153,6 +153,22 @@ final class BackupTest {
         assertThat(restore().sequences().total()).isEqualTo(1);
     }
 
+    /** The server writes its backups to its own disk, and would refuse writes for as long as that is full. */
+    @Test
+    void anOnlineBackupThatFillsTheDiskDeletesItsFiles() throws IOException {
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            node.set(1, "a", new byte[200]);
+            files.fillUpFor(TARGET.resolve("log-0000000000000001.segment")::equals);
+            assertThatThrownBy(() -> BackupCreator.create(node.persistence(), files, TARGET))
+                    .hasMessageContaining("No space left");
+            assertThat(files.list(TARGET)).containsExactly(DataDirectory.UNFINISHED);
+
+            files.fillUpFor(path -> false);
+            BackupCreator.create(node.persistence(), files, TARGET);
+        }
+        assertThat(restore().sequences().total()).isEqualTo(1);
+    }
+
     @Test
     void aDamagedCopyCanOnlyBeRepeated() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {

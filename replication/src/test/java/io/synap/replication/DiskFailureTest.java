@@ -119,6 +119,30 @@ final class DiskFailureTest {
         }
     }
 
+    /** A snapshot requests a segment after history was trimmed, which is the remedy for a full disk. */
+    @Test
+    void aRequestedSegmentWithoutDiskSpaceDoesNotStopTheLog() throws IOException {
+        PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
+        PersistenceOptions options =
+                new PersistenceOptions(usual.log().withSegmentBytes(64 << 10), usual.snapshots(), usual.loadThreads());
+        files.fillUpFor(path -> path.toString().contains("log-0000000000000002"));
+        try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
+            node.log().requestSegment();
+            long position = node.set(0, "a", new byte[5]);
+            AwaitConditions.awaitTrue(
+                    () -> node.log().synced() >= position || node.log().capacity() == LogCapacity.NONE);
+            assertThat(node.log().capacity()).isEqualTo(LogCapacity.ENOUGH);
+            node.persistence().snapshots().snapshotNow().join();
+
+            files.fillUpFor(path -> false);
+            AwaitConditions.awaitTrue(() -> {
+                // This only wakes the writer.
+                node.log().requestSync();
+                return node.log().storedEnd().segment() == 2;
+            });
+        }
+    }
+
     @Test
     void recordsWithoutDiskSpaceWait() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1)) {
