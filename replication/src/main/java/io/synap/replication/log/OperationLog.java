@@ -157,7 +157,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         input.wakeConsumer();
     }
 
-    /** Lets the log continue in the next segment soon, because the present one is damaged. */
+    /** Lets the log continue in the next segment as soon as there is disk space for it. */
     public void requestSegment() {
         segmentWanted = true;
         requestSync();
@@ -345,7 +345,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** Returns whether there was anything to write. */
     private boolean work() throws IOException {
         boolean wrote = writer.drain();
-        if (segmentWanted && chain.capacity() == LogCapacity.ENOUGH) {
+        if (segmentWanted && chain.canRollEarly()) {
             segmentWanted = false;
             writer.roll();
         }

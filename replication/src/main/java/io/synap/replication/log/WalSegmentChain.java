@@ -206,6 +206,11 @@ final class WalSegmentChain implements Closeable {
         stopping = true;
     }
 
+    /** Whether {@link #roll} would not wait for disk space, and leave capacity unused meanwhile. */
+    boolean canRollEarly() {
+        return capacity == LogCapacity.ENOUGH && next.awaitAttempt();
+    }
+
     /** Continues in the next segment. The previous one still has to be synced. */
     void roll(long time, long[] sequences) throws IOException {
         PreparedWalSegment following = next.take(() -> capacity = LogCapacity.NONE);

@@ -71,6 +71,11 @@ public final class NextWalSegment {
         }
     }
 
+    /** Waits for the present attempt, but not for disk space; returns whether the segment is ready. */
+    public boolean awaitAttempt() {
+        return segment.handle((_, failure) -> failure == null).join();
+    }
+
     /** The size of the segment; 0 if it is not ready. */
     public long bytes() {
         return segment.isDone() && !segment.isCompletedExceptionally()
