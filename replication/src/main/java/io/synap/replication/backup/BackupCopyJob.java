@@ -9,6 +9,7 @@ import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileCopy;
+import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
@@ -193,6 +194,17 @@ final class BackupCopyJob {
         files.delete(unfinished());
         files.syncDirectory(target);
         return new BackupReport(target, content.kept(), count, bytes, List.copyOf(warnings));
+    }
+
+    /** Deletes the files of an unfinished copy that has filled its disk, which can be that of the server. */
+    void discardIfFull(IOException failure) {
+        try {
+            if (FileErrors.isFull(failure) && files.exists(unfinished())) {
+                begin();
+            }
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
     }
 
     /** Reads a directory that is not in use, and fails unless everything is valid. */

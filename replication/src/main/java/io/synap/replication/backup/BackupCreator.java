@@ -57,6 +57,9 @@ public final class BackupCreator {
                 // This can take hours, so snapshots continue meanwhile.
                 job.copyHistory(copied.runs()::contains, fileTimeout);
                 return job.finish(copied.manifest());
+            } catch (IOException failed) {
+                job.discardIfFull(failed);
+                throw failed;
             }
         }
     }
