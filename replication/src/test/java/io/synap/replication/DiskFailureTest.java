@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -100,6 +101,22 @@ final class DiskFailureTest {
         }
         try (TestNode after = new TestNode(files, policy, 2)) {
             assertThat(after.state().operations(0)).isEqualTo(written);
+        }
+    }
+
+    /** The cause can have ended long before the segment is needed, as a lack of file descriptors does. */
+    @Test
+    void aSegmentThatFailedEarlierIsPreparedAgain() throws IOException {
+        PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
+        PersistenceOptions options =
+                new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        files.failSyncs(path -> path.toString().contains("log-0000000000000002") && !hasFailed.getAndSet(true));
+        try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
+            for (int i = 0; i < 30; i++) {
+                assertThat(node.awaitSynced(node.set(0, "a", new byte[400]))).isTrue();
+            }
+            assertThat(hasFailed).isTrue();
         }
     }
 

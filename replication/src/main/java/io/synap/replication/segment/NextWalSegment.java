@@ -53,6 +53,7 @@ public final class NextWalSegment {
      * stop. The action is called if there is no space.
      */
     public PreparedWalSegment take(Runnable onLackOfRoom) throws IOException {
+        boolean isRetried = false;
         while (true) {
             try {
                 return segment.get(RETRY_NANOS, TimeUnit.NANOSECONDS);
@@ -62,6 +63,12 @@ public final class NextWalSegment {
                 Thread.currentThread().interrupt();
                 throw new InterruptedIOException("interrupted while waiting for the next segment");
             } catch (ExecutionException e) {
+                if (!isRetried && !FileErrors.isFull(e)) {
+                    // The attempt can be old, and its cause gone, such as a lack of file descriptors.
+                    isRetried = true;
+                    prepare(number);
+                    continue;
+                }
                 if (!lacksSpace() || stopped.getAsBoolean()) {
                     throw new IOException("the next segment could not be prepared", e.getCause());
                 }
