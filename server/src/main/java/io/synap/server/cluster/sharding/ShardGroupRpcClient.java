@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -334,7 +335,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     /** See {@link ScatterGather.Shards#ask}. It blocks. */
-    public List<DataInputStream> gather(String kind, long shards, byte[] request)
+    public List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
             throws IOException, InterruptedException {
         List<DataInputStream> responses = new ArrayList<>();
         Retries attempts = new Retries(LeaderTracker.WAIT_MILLIS_MAX);
@@ -344,7 +345,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
                 long wanted = missing;
                 DataInputStream response = attempts.call(group, kind, out -> {
                     out.writeLong(wanted);
-                    out.write(request);
+                    out.write(request.get());
                 });
                 long answered = response == null ? 0 : response.readLong();
                 if (answered != 0) {

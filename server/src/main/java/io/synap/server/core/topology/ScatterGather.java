@@ -6,6 +6,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
 public interface ScatterGather {
@@ -45,9 +46,16 @@ public interface ScatterGather {
          * Returns their answers. Each of the shards is in exactly one of them, also while shards move.
          *
          * @param shards bit i is shard i
+         * @param question called for each attempt
          * @throws SynapException NO_LEADER if nobody answers for one of them in time
          */
-        List<DataInputStream> ask(String kind, long shards, byte[] question) throws IOException, InterruptedException;
+        List<DataInputStream> ask(String kind, long shards, Supplier<byte[]> question)
+                throws IOException, InterruptedException;
+
+        default List<DataInputStream> ask(String kind, long shards, byte[] question)
+                throws IOException, InterruptedException {
+            return ask(kind, shards, () -> question);
+        }
     }
 
     /**

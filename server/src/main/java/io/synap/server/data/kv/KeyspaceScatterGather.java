@@ -14,12 +14,18 @@ import io.synap.server.core.value.NativeByteString;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,15 +53,40 @@ public final class KeyspaceScatterGather {
     /** Keys of one shard that belong to the same page, and the cursor before them. */
     private record Step(int shard, String cursor, List<Bytes> keys) {}
 
+    /** An attempt that has timed out can arrive after its retry was answered. It must not delete what was written since. */
+    private static final class FlushHandler implements ShardGroupRpcClient.ShardHandler {
+        private static final int FLUSHES_MAX = 1024;
+
+        /** The latest attempt of the recent flushes, by their id. */
+        private final SequencedMap<Long, Integer> attempts = new LinkedHashMap<>();
+
+        @Override
+        public void handle(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
+                throws IOException, InterruptedException {
+            // Earlier versions send no id.
+            if (question.available() > 0 && isSuperseded(question.readLong(), question.readInt())) {
+                out.writeLong(0);
+                return;
+            }
+            access.awaitLogSpace(FLUSH_BYTES);
+            out.writeLong(new KvService(access).flushAll());
+        }
+
+        private boolean isSuperseded(long id, int attempt) {
+            int latest = attempts.merge(id, attempt, Math::max);
+            if (attempts.size() > FLUSHES_MAX) {
+                attempts.pollFirstEntry();
+            }
+            return attempt < latest;
+        }
+    }
+
     private KeyspaceScatterGather() {}
 
     /** Lets this group answer the others. */
     public static void serve(ShardGroupRpcClient questions) {
         questions.onShards(COUNT, (access, shards, question, out) -> out.writeLong(count(access, shards)));
-        questions.onShards(FLUSH, (access, shards, question, out) -> {
-            access.awaitLogSpace(FLUSH_BYTES);
-            out.writeLong(new KvService(access).flushAll());
-        });
+        questions.onShards(FLUSH, new FlushHandler());
         questions.onShards(RANDOM, (access, shards, question, out) -> {
             byte[][] key = {NOTHING};
             long[] count = {0};
@@ -83,18 +114,26 @@ public final class KeyspaceScatterGather {
     }
 
     static CompletionStage<Long> count(ShardAccessor access) {
-        return sum(access, COUNT);
+        return sum(access, COUNT, () -> NOTHING);
     }
 
     /** Deletes all keys, group by group, and returns their number. */
     static CompletionStage<Long> flush(ShardAccessor access) {
-        return sum(access, FLUSH);
+        long id = UUID.randomUUID().getLeastSignificantBits();
+        AtomicInteger attempt = new AtomicInteger();
+        return sum(
+                access,
+                FLUSH,
+                () -> ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+                        .putLong(id)
+                        .putInt(attempt.incrementAndGet())
+                        .array());
     }
 
-    private static CompletionStage<Long> sum(ShardAccessor access, String kind) {
+    private static CompletionStage<Long> sum(ShardAccessor access, String kind, Supplier<byte[]> question) {
         return access.groups().scatterGather().start(shards -> {
             long sum = 0;
-            for (DataInputStream answer : shards.ask(kind, -1L, NOTHING)) {
+            for (DataInputStream answer : shards.ask(kind, -1L, question)) {
                 sum += answer.readLong();
             }
             return sum;

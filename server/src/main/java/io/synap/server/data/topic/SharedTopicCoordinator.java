@@ -192,8 +192,8 @@ public final class SharedTopicCoordinator {
         SharedTopic present = table.find(wanted.name());
         if (present == null) {
             ensureCapacity(List.of(wanted));
-            var _ = rpcClient.gather(
-                    TopicPartExecutor.CHECK, wanted.shards(), ShardGroupRpcCodec.bytes(wanted::writeTo));
+            byte[] request = ShardGroupRpcCodec.bytes(wanted::writeTo);
+            var _ = rpcClient.gather(TopicPartExecutor.CHECK, wanted.shards(), () -> request);
             begin(List.of(wanted));
         } else if (present.id() != wanted.id()) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);

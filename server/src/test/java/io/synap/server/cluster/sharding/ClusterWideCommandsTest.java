@@ -21,6 +21,7 @@ import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -179,6 +181,20 @@ class ClusterWideCommandsTest {
         seen.addAll(scan(1, 100, Objects.requireNonNull(first.getString("cursor"))));
         assertThat(seen).containsAll(keys);
         command(1, "kv.flushall", "{}");
+    }
+
+    /** An RPC that has timed out can arrive after its retry was answered. */
+    @Test
+    void aLateAttemptOfAFlushKeepsLaterWrites() throws Exception {
+        var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        IntFunction<byte[]> attempt =
+                number -> ByteBuffer.allocate(12).putLong(42).putInt(number).array();
+        rpc.gather("flush keys", -1L, () -> attempt.apply(2));
+        groups.call(2, "SET", "{far}later", "v");
+
+        rpc.gather("flush keys", -1L, () -> attempt.apply(1));
+
+        assertThat(command(1, "kv.flushall", "{}").getLong("flushed")).isEqualTo(1);
     }
 
     @Test
