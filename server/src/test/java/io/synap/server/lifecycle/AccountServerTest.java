@@ -102,6 +102,14 @@ final class AccountServerTest {
     }
 
     @Test
+    void aRoleThatWasGivenTwiceIsRevoked() throws Exception {
+        ask("POST", "/auth/users", ADMIN, "{'username':'ann','roles':['writer','writer']}");
+        ask("DELETE", "/auth/users/ann/roles/writer", ADMIN, "");
+
+        assertThat(ask("GET", "/auth/users/ann", ADMIN, "").toString()).contains("\"roles\":[]");
+    }
+
+    @Test
     void aTokenFromAServerWithoutAuthenticationIsRefusedOnceThatIsEnabled() throws Exception {
         assertThat(server.close()).isTrue();
         server = TestServer.start("persistence.dir=" + folder.resolve("data"), "auth.enabled=false");
@@ -251,6 +259,43 @@ final class AccountServerTest {
 
             assertThat(target.call("PING")).isEqualTo("+PONG\r\n");
             assertThat(cache.reply()).contains("tracking-redir-broken");
+        }
+    }
+
+    /** The account of clients that have not logged in is also called guest. */
+    @Test
+    void aTokenDoesNotRedirectToAnotherUserOfAnAccountWithItsName() throws Exception {
+        String request = "{'username':'guest','permissions':[{'resource':'kv','action':'read'}]}";
+        String token = ask("POST", "/auth/tokens", ADMIN, request).get("token").asText();
+        try (RawRespConnection cache = new RawRespConnection(server.respPort());
+                RawRespConnection target = new RawRespConnection(server.respPort())) {
+            cache.call("AUTH", token);
+            target.call("AUTH", token);
+            String id = target.call("CLIENT", "ID").strip().substring(1);
+            assertThat(cache.call("CLIENT", "TRACKING", "ON", "REDIRECT", id)).isEqualTo("+OK\r\n");
+
+            target.call("RESET");
+
+            assertThat(cache.call("CLIENT", "TRACKING", "ON", "REDIRECT", id)).contains("does not exist");
+        }
+    }
+
+    @Test
+    void theModeOfKeysOutlivesARestartAndAChangeOfRoles() throws Exception {
+        try (RawRespConnection admin = new RawRespConnection(server.respPort())) {
+            admin.call("AUTH", ADMIN_KEY);
+            admin.call("ACL", "SETUSER", "ann", "on", ">correct horse", "%R~a", "+@read");
+        }
+        ask("POST", "/auth/users/ann/roles", ADMIN, "{'role':'reader'}");
+        assertThat(server.close()).isTrue();
+        start();
+        try (RawRespConnection client = new RawRespConnection(server.respPort())) {
+            client.call("AUTH", ADMIN_KEY);
+            assertThat(client.call("ACL", "SETUSER", "ann", "~b", "+@write")).isEqualTo("+OK\r\n");
+            client.call("AUTH", "ann", "correct horse");
+
+            assertThat(client.call("SET", "b", "v")).isEqualTo("+OK\r\n");
+            assertThat(client.call("SET", "a", "v")).startsWith("-NOPERM");
         }
     }
 

@@ -320,6 +320,22 @@ final class AccountAuthenticatorTest {
         }
     }
 
+    @Test
+    void aChangeWithTheOldPasswordDoesNotUndoAReset() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            CompletableFuture<Void> queued = new CompletableFuture<>();
+            var _ = lab.accounts.logins().run(queued::join);
+            // The old password is verified before the reset, and the next one is hashed after it.
+            CompletionStage<User> own = lab.changes.setPassword(TEST, "root", PASSWORD, "another horse");
+            CompletionStage<User> reset = lab.changes.setPassword(TEST, "root", "the reset horse");
+            queued.complete(null);
+
+            await(reset);
+            assertThat(errorOf(() -> await(own))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+            assertThat(lab.login("root", "the reset horse").isValid()).isTrue();
+        }
+    }
+
     private static CreatedKey key(AccountFixture lab, String owner, PermissionGrant... grants) {
         return await(lab.changes.createKey(TEST, new NewKey("test", owner, List.of(grants), List.of(), 0)));
     }

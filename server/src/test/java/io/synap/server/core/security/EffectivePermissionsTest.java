@@ -7,6 +7,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +24,7 @@ final class EffectivePermissionsTest {
         "news.*, news.#, false",
         "news*, news.#, true",
         "news.*, *, false",
+        "news.*, [.#, false",
         "room#1, room#1, true",
         "a>b.*, a>b.*, true",
         "news.#, news.#, false",
@@ -39,6 +41,16 @@ final class EffectivePermissionsTest {
         EffectivePermissions rights =
                 EffectivePermissions.of(List.of(PermissionGrant.of("pubsub:" + granted, List.of("read"))), "ann");
         assertThat(mayRead(rights, pattern)).isEqualTo(allowed);
+    }
+
+    @Test
+    void noUserNameCoversAWildcard() {
+        List<PermissionGrant> own = List.of(PermissionGrant.of("pubsub:inbox.${user}", List.of("read")));
+        for (String user : List.of("*", ">", "\u0001\u0002", "\u00ff", "\u00ff\u00ff")) {
+            EffectivePermissions rights = EffectivePermissions.of(own, user);
+            assertThat(mayRead(rights, "inbox.*")).isFalse();
+            assertThat(mayRead(rights, "inbox.>")).isFalse();
+        }
     }
 
     @ParameterizedTest

@@ -44,6 +44,7 @@ final class AclRuleParserTest {
                 "~* &* +@all",
                 "~a:* ~b resetchannels -@all +@read",
                 "%R~a %W~b resetchannels -@all +@read +@write",
+                "%R~a resetchannels -@all +@read",
                 "~a &b -@all +@read +@write +@admin",
                 "~a resetchannels +@all",
                 "&b -@all +@write",
@@ -168,8 +169,8 @@ final class AclRuleParserTest {
         %R~a &b +@read +@write    | +@write
         %R~a +@read               | %W~b +@write
         """)
-    void categoryThatMayExceedTheModeOfStoredKeysIsRefused(String first, String second) {
-        User user = applied(NEW, first);
+    void categoryThatMayExceedTheModeOfKeysWithoutStoredRulesIsRefused(String first, String second) {
+        User user = applied(NEW.withRights(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
 
         assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
     }
@@ -189,6 +190,59 @@ final class AclRuleParserTest {
         assertThat(applied(applied(NEW, first), second).grants().stream().map(AclRuleParserTest::text))
                 .filteredOn(grant -> grant.startsWith("kv"))
                 .containsExactly(grants.split(" ", -1));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        %R~a +@read; +@write                         | kv:a=read
+        %W~a +@write; +@read                         | kv:a=write,configure
+        %R~a +@read +@write; ~b +@write              | kv:a=read kv:b=read,write,configure
+        %R~a +@read; &b; +@all                       | kv:a=read
+        %R~a ~b +@all; -@write; +@write              | kv:a=read kv:b=read,write,configure
+        %R~a +@all -@dangerous; ~b +@all -@dangerous | kv:a=read kv:b=read,write,configure
+        %R~a +@read; %W~a; +@write                   | kv:a=read,write,configure
+        %R~a %W~a +@read; +@write                    | kv:a=read,write,configure
+        ~a +@read; %R~a; +@write                     | kv:a=read,write,configure
+        ~a +@read; %W~b +@write                      | kv:a=read,write,configure kv:b=write,configure
+        %R~a +@read; resetkeys ~a; +@write           | kv:a=read,write,configure
+        """)
+    void laterCategoryAppliesWithinTheModeOfKeys(String changes, String grants) {
+        User user = NEW;
+        for (String rules : changes.split(";", -1)) {
+            user = applied(user, rules);
+        }
+
+        assertThat(user.grants().stream().map(AclRuleParserTest::text))
+                .filteredOn(grant -> grant.startsWith("kv"))
+                .containsExactly(grants.split(" ", -1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"+@write, 'kv:a=read,write,configure'", "%R~a +@write, kv:a=read"})
+    void categoryAppliesToKeysWithoutStoredRulesUnlessTheyAreRepeated(String rules, String grant) {
+        User user = NEW.withRights(List.of(), applied(NEW, "~a +@read").grants());
+
+        assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
+                .contains(grant);
+    }
+
+    @Test
+    void storedRuleDoesNotWidenAGrantThatWasNarrowedSince() {
+        User user = applied(NEW, "~a ~b +@read +@write")
+                .withRights(List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
+
+        assertThat(applied(user, "&c").grants().stream().map(AclRuleParserTest::text))
+                .contains("kv:a=read");
+    }
+
+    @Test
+    void channelDoesNotGetThePermissionsOfAnotherOne() {
+        List<PermissionGrant> grants = List.of(
+                PermissionGrant.of("pubsub:news", List.of("read")),
+                PermissionGrant.of("pubsub:chat", List.of("read", "write", "configure")));
+
+        assertThat(applied(NEW.withRights(List.of(), grants), "-@admin").grants())
+                .containsExactlyInAnyOrderElementsOf(grants);
     }
 
     @Test
