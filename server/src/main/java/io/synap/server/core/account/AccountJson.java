@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 final class AccountJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int ELEMENTS_MAX = 100_000;
+    private static final String KEY_RULES = "key_rules";
     private static final int REPLAY_LEVEL = 3;
     private static final int INSPECT_LEVEL = 5;
     private static final Pattern INSPECT_LEVEL_ACTIONS = Pattern.compile(
@@ -32,6 +33,10 @@ final class AccountJson {
         members.put("roles", user.roles());
         members.put("grants", grants(user.grants()));
         members.put("created", user.createdMillis());
+        if (!user.keyRules().isEmpty()) {
+            // Needs no feature level: a reader that ignores it finds the same permissions.
+            members.put(KEY_RULES, user.keyRules());
+        }
         return write(members);
     }
 
@@ -43,7 +48,8 @@ final class AccountJson {
                 fields.flag("enabled"),
                 fields.texts("roles", ELEMENTS_MAX),
                 grants(fields, "grants"),
-                fields.integer("created"));
+                fields.integer("created"),
+                fields.has(KEY_RULES) ? fields.texts(KEY_RULES, ELEMENTS_MAX) : List.of());
     }
 
     static String of(ApiKey key) {

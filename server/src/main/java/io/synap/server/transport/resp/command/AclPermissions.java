@@ -2,6 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -36,9 +37,6 @@ record AclPermissions(
     static final List<PermissionDomain> WITH_KEYS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
-    /** No rights. */
-    static final AclPermissions NONE = new AclPermissions(Set.of(), List.of(), List.of(), List.of(), false);
-
     static final AclPermissions FULL =
             new AclPermissions(EVERYTHING, List.of(new Keys(ALL, DATA)), List.of(ALL), List.of(), false);
 
@@ -63,17 +61,20 @@ record AclPermissions(
         others = List.copyOf(others);
     }
 
-    static AclPermissions of(List<PermissionGrant> grants) {
-        AclPermissions allowed = allowedBy(grants.stream()
-                .filter(grant -> !grant.permissions().isEmpty())
-                .map(grant -> new PermissionGrant(grant.resource(), grant.permissions()))
-                .toList());
+    /** @param keyRules see {@link User#keyRules} */
+    static AclPermissions of(List<PermissionGrant> grants, List<String> keyRules) {
+        AclPermissions allowed = allowedBy(
+                grants.stream()
+                        .filter(grant -> !grant.permissions().isEmpty())
+                        .map(grant -> new PermissionGrant(grant.resource(), grant.permissions()))
+                        .toList(),
+                Set.copyOf(keyRules));
         return grants.stream().anyMatch(PermissionGrant::deniesDangerous)
                 ? new AclPermissions(allowed.allowed(DATA), allowed.keys, allowed.channels, allowed.others, true)
                 : allowed;
     }
 
-    private static AclPermissions allowedBy(List<PermissionGrant> grants) {
+    private static AclPermissions allowedBy(List<PermissionGrant> grants, Set<String> keyRules) {
         if (grants.stream().anyMatch(grant -> administers(grant, ALL))) {
             return FULL;
         }
@@ -92,7 +93,7 @@ record AclPermissions(
         List<String> channels = new ArrayList<>();
         for (PermissionGrant grant : List.copyOf(left)) {
             boolean fits = isModes(grant.permissions())
-                    && (keys.isEmpty() || grant.permissions().equals(commands));
+                    && (commands.isEmpty() || grant.permissions().equals(commands));
             if (fits && grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")) {
                 left.remove(grant);
                 channels.add(grant.resource()
@@ -101,7 +102,9 @@ record AclPermissions(
             }
         }
         Set<Permission> data = Set.copyOf(commands);
-        keys.replaceAll(each -> each.modes().equals(data) ? new Keys(each.pattern(), DATA) : each);
+        keys.replaceAll(each -> each.modes().equals(data) && !keyRules.contains(each.toString())
+                ? new Keys(each.pattern(), DATA)
+                : each);
         if (left.removeIf(grant -> administers(grant, "admin") || administers(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }
@@ -156,11 +159,14 @@ record AclPermissions(
         return allowed;
     }
 
-    /** The patterns that are shown with {@code ~}, but whose stored grants are also those of {@code %R~} or {@code %W~}. */
-    List<String> ambiguousKeys() {
+    /** The patterns without a stored rule that are shown with {@code ~}, but whose grants are also those of {@code %R~} or {@code %W~}. */
+    List<String> ambiguousKeys(Set<String> keyRules) {
         return commands.containsAll(DATA)
                 ? List.of()
-                : keys.stream().map(Keys::pattern).toList();
+                : keys.stream()
+                        .filter(each -> !keyRules.contains(each.toString()))
+                        .map(Keys::pattern)
+                        .toList();
     }
 
     /**

@@ -10,9 +10,11 @@ import io.synap.server.transport.resp.command.AclPermissions.Keys;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -52,21 +54,23 @@ final class AclRuleParser {
     private boolean usesModes;
 
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
-    private final Set<Keys> keys = new LinkedHashSet<>();
+    /** By their patterns. */
+    private final Map<String, Keys> keys = new LinkedHashMap<>();
+
     private final Set<String> channels = new LinkedHashSet<>();
     private final List<PermissionGrant> others = new ArrayList<>();
 
-    /** @param present the rights before */
-    AclRuleParser(AclPermissions present) {
+    /** Takes the grants and the {@link User#keyRules} before the change. */
+    AclRuleParser(List<PermissionGrant> grants, List<String> keyRules) {
+        present = AclPermissions.of(grants, keyRules);
         if (!present.commands().isEmpty()) {
             commands = EnumSet.copyOf(present.commands());
         }
-        keys.addAll(present.keys());
+        present.keys().forEach(this::merge);
         channels.addAll(present.channels());
         others.addAll(present.others());
         deniesDangerous = present.deniesDangerous();
-        this.present = present;
-        ambiguous = new LinkedHashSet<>(present.ambiguousKeys());
+        ambiguous = new LinkedHashSet<>(present.ambiguousKeys(Set.copyOf(keyRules)));
         usesModes = present.mayHaveHadMoreCommands();
     }
 
@@ -191,12 +195,17 @@ final class AclRuleParser {
         usesModes |= !modes.equals(AclPermissions.DATA);
         String pattern = rule.substring(tilde + 1);
         if (ambiguous.remove(pattern)) {
-            keys.remove(new Keys(pattern, AclPermissions.DATA));
+            keys.remove(pattern);
             modes.addAll(present.allowed(AclPermissions.DATA));
         }
-        Keys added = new Keys(pattern, modes);
-        keys.remove(added);
-        keys.add(added);
+        merge(new Keys(pattern, modes));
+    }
+
+    /** As in Redis, the modes of a repeated pattern add up. */
+    private void merge(Keys added) {
+        Keys earlier = keys.remove(added.pattern());
+        boolean widens = earlier != null && !earlier.equals(added);
+        keys.put(added.pattern(), widens ? new Keys(added.pattern(), AclPermissions.DATA) : added);
     }
 
     private void addChannel(String pattern) {
@@ -278,12 +287,20 @@ final class AclRuleParser {
     }
 
     private AclPermissions rights() {
-        return new AclPermissions(commands, List.copyOf(keys), List.copyOf(channels), others, deniesDangerous);
+        return new AclPermissions(commands, List.copyOf(keys.values()), List.copyOf(channels), others, deniesDangerous);
+    }
+
+    private List<String> keyRules() {
+        return keys.values().stream()
+                .filter(each -> !ambiguous.contains(each.pattern()))
+                .map(Keys::toString)
+                .toList();
     }
 
     /** The user after these rules. Rules on rights replace roles by what they grant. */
     User applyTo(User user) {
-        User changed = changesRights ? user.withRights(List.of(), rights().grants()) : user;
+        User changed =
+                changesRights ? user.withRights(List.of(), rights().grants()).withKeyRules(keyRules()) : user;
         Boolean now = enabled;
         changed = now == null ? changed : changed.withEnabled(now);
         boolean removes = withoutPassword || removedPassword().isPresent();

@@ -5,7 +5,6 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.account.AccountDirectory;
 import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
@@ -30,6 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** ACL: users in Redis' format, see {@link AclRuleParser}. Confined to one event loop. */
 final class RespAclCommands {
@@ -174,7 +174,7 @@ final class RespAclCommands {
     }
 
     private AclPermissions rightsOf(User user) {
-        return AclPermissions.of(accounts.directory().grantsOf(user));
+        return AclPermissions.of(accounts.directory().grantsOf(user), user.keyRules());
     }
 
     private void getUser(RespCommandContext call) {
@@ -224,9 +224,7 @@ final class RespAclCommands {
         for (int i = 3; i < call.count(); i++) {
             words.add(call.utf8(i));
         }
-        AccountDirectory now = accounts.directory();
-        User present = now.user(name);
-        AclRuleParser rules = parse(words, present == null ? AclPermissions.NONE : rightsOf(present));
+        AclRuleParser rules = parse(words, accounts.directory().user(name));
         AccountWriter changes = accounts.changes();
         Author by = author(call);
         CompletionStage<?> checked = rules.removedPassword()
@@ -238,12 +236,14 @@ final class RespAclCommands {
                         by,
                         name,
                         rules.password().orElse(""),
-                        user -> parse(words, rightsOf(user)).applyTo(user))),
+                        user -> parse(words, user).applyTo(user))),
                 (reply, _) -> reply.ok());
     }
 
-    private static AclRuleParser parse(List<String> words, AclPermissions present) {
-        AclRuleParser rules = new AclRuleParser(present);
+    private AclRuleParser parse(List<String> words, @Nullable User present) {
+        AclRuleParser rules = present == null
+                ? new AclRuleParser(List.of(), List.of())
+                : new AclRuleParser(accounts.directory().grantsOf(present), present.keyRules());
         words.forEach(rules::add);
         rules.check();
         return rules;

@@ -52,7 +52,7 @@ final class AclRuleParserTest {
             })
     void theRulesOfAUserGiveTheSameUser(String rules) {
         User user = applied(NEW, rules);
-        AclPermissions rights = AclPermissions.of(user.grants());
+        AclPermissions rights = AclPermissions.of(user.grants(), user.keyRules());
         String shown = String.join(
                 " ",
                 List.of(
@@ -247,7 +247,7 @@ final class AclRuleParserTest {
 
     @Test
     void passwordThatIsAddedAndRemovedIsNotSet() {
-        AclRuleParser rules = new AclRuleParser(AclPermissions.NONE);
+        AclRuleParser rules = new AclRuleParser(List.of(), List.of());
         rules.add(">long-password");
         rules.add("<long-password");
 
@@ -256,7 +256,7 @@ final class AclRuleParserTest {
     }
 
     private static User applied(User user, String words) {
-        AclRuleParser rules = new AclRuleParser(AclPermissions.of(user.grants()));
+        AclRuleParser rules = new AclRuleParser(user.grants(), user.keyRules());
         for (String word : words.strip().split(" ", -1)) {
             rules.add(word);
         }
