@@ -7,6 +7,7 @@ import io.synap.server.core.account.AccountStore.Stored;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.CidrRange;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.JsonObjectReader;
 import java.security.SecureRandom;
@@ -125,16 +126,27 @@ public final class AccountWriter {
 
     /** Replaces the password of a user. */
     public CompletionStage<User> setPassword(Author by, String name, String password) {
+        return setPasswordAs(ClientIdentity.SERVER, by, name, password);
+    }
+
+    /** @param login must still be valid at the change, which would otherwise undo a reset of the password */
+    private CompletionStage<User> setPasswordAs(ClientIdentity login, Author by, String name, String password) {
         if (password.isEmpty()) {
             throw JsonObjectReader.invalid("the password is empty");
         }
         return hashed(password)
-                .thenCompose(hash -> changeUser(by, "user.password_changed", name, user -> user.withPassword(hash)));
+                .thenCompose(hash -> changeUser(by, "user.password_changed", name, user -> {
+                    if (!login.isValid()) {
+                        throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
+                    }
+                    return user.withPassword(hash);
+                }));
     }
 
     /** Replaces the password of a user who knows the present one; fails with WRONG_CREDENTIALS otherwise. */
     public CompletionStage<User> setPassword(Author by, String name, String present, String password) {
-        return accounts.login(name, present, by.address()).thenCompose(_ -> setPassword(by, name, password));
+        return accounts.login(name, present, by.address())
+                .thenCompose(login -> setPasswordAs(login, by, name, password));
     }
 
     public CompletionStage<User> setEnabled(Author by, String name, boolean enabled) {
