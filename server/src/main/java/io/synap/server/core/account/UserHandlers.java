@@ -151,7 +151,7 @@ final class UserHandlers {
         String name = caller.name(0, USERNAME);
         UnaryOperator<List<String>> change = present -> {
             List<String> roles = new ArrayList<>(present);
-            roles.remove(role);
+            roles.removeIf(role::equals);
             if (granted) {
                 roles.add(role);
             }
