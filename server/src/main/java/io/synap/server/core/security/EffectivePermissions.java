@@ -37,6 +37,9 @@ public final class EffectivePermissions {
     private static final Pattern WILDCARDS =
             Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?]|(?<![^.])[>#]\\z", Pattern.DOTALL);
 
+    /** Stands for a wildcard. Grants are UTF-8, which has no such byte, so no user name matches it. */
+    private static final String ANY_TEXT = "\u00ff";
+
     /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
     public static final String AUDIT_PREFIX = "synap-audit";
 
@@ -389,9 +392,10 @@ public final class EffectivePermissions {
      * sure if the only special characters are stars, and a star matches what stands in place of each wildcard of the other one.
      */
     private static boolean covers(Glob[] patterns, String other) {
-        String example = WILDCARDS.matcher(other).replaceAll("\u0001\u0002");
+        String example = WILDCARDS.matcher(other).replaceAll(ANY_TEXT);
         // The pattern a.# of channels also matches a.
-        String parent = other.endsWith(".#") ? example.substring(0, example.length() - 3) : example;
+        boolean hasParent = other.endsWith(".#") && example.endsWith("." + ANY_TEXT);
+        String parent = hasParent ? example.substring(0, example.length() - 2) : example;
         boolean isName = example.equals(other);
         return Arrays.stream(patterns)
                 .anyMatch(pattern ->
