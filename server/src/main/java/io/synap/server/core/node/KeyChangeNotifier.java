@@ -31,6 +31,9 @@ public final class KeyChangeNotifier {
 
     /** The cache of a client. It does not distinguish databases. */
     public interface Cache extends Observer {
+        /** A name has changed, and the cache was added for all names. It checks the client's permission itself. */
+        void broadcast(Bytes name, boolean isRoom);
+
         /** Any number of names has changed. */
         void allChanged();
     }
@@ -147,9 +150,7 @@ public final class KeyChangeNotifier {
         }
         if (!ofAllNames.isEmpty()) {
             for (Cache cache : ofAllNames) {
-                if (cache.observes(name, database, isRoom)) {
-                    cache.changed(name, database);
-                }
+                cache.broadcast(name, isRoom);
             }
         }
     }

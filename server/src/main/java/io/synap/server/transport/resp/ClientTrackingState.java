@@ -7,6 +7,7 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.KeyChangeNotifier;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
@@ -107,36 +108,38 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     @Override
     public boolean observes(Bytes name, int database, boolean isRoom) {
         RespConnection own = connection;
-        Options present = options;
         if (own == null) {
             return true;
         }
         byte[] key = name.toArray();
         EffectivePermissions rights = own.client().identity().rights();
-        if (present.mode != Mode.BCAST) {
-            return mayRead(rights, key, isRoom) || !mayRead(rights, key, !isRoom);
-        }
-        return present.prefixes.stream().anyMatch(prefix -> Bytes.startsWith(key, prefix))
-                && mayRead(rights, key, isRoom);
+        return mayRead(rights, key, isRoom) || !mayRead(rights, key, !isRoom);
     }
 
     @Override
     public void changed(Bytes name, int database) {
         RespConnection own = connection;
-        Options present = options;
-        if (own == null || (present.noLoop && own.loop().eventLoop().inEventLoop() && own.isInBatch())) {
-            return;
-        }
-        if (present.mode != Mode.BCAST) {
+        if (own != null && !skipsOwnWrite(own)) {
             sendInvalidation(own, name, null);
+        }
+    }
+
+    @Override
+    public void broadcast(Bytes name, boolean isRoom) {
+        RespConnection own = connection;
+        if (own == null || skipsOwnWrite(own)) {
             return;
         }
         byte[] key = name.toArray();
-        for (byte[] prefix : present.prefixes) {
-            if (Bytes.startsWith(key, prefix)) {
+        for (byte[] prefix : options.prefixes) {
+            if (Bytes.startsWith(key, prefix) && mayRead(own.client().identity().rights(), key, isRoom)) {
                 sendInvalidation(own, name, Bytes.of(prefix));
             }
         }
+    }
+
+    private boolean skipsOwnWrite(RespConnection own) {
+        return options.noLoop && own.loop().eventLoop().inEventLoop() && own.isInBatch();
     }
 
     private void sendInvalidation(RespConnection own, Bytes name, @Nullable Bytes prefix) {
@@ -161,8 +164,10 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
 
     /** Another user must not get names, nor messages that it does not expect. Thread-safe. */
     public static boolean mayRedirect(RespClientState from, RespClientState to) {
-        return from.identity().rights().isUnlimited()
-                || from.identity().account().equals(to.identity().account());
+        ClientIdentity source = from.identity();
+        ClientIdentity target = to.identity();
+        return source.rights().isUnlimited()
+                || (source.account().equals(target.account()) && source.user().equals(target.user()));
     }
 
     /** A redirect is broken if its target has closed, or if either connection has logged in as another user. */
