@@ -77,6 +77,11 @@ public final class ConnectionCommandDescriptors {
 
     private ConnectionCommandDescriptors() {}
 
+    /** Whether this is the name of {@link #AUTH} on a WebSocket. */
+    public static boolean isLogin(String command) {
+        return command.equals(AUTH.name());
+    }
+
     private static CommandSpec connection(String name, int arity, String summary, RedisCommandFlag... flags) {
         return ALL.other(Permission.READ, "connection." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(name, arity, KeySpec.NONE, flags);

@@ -1,5 +1,6 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,7 +41,7 @@ final class DeferredCalls {
     }
 
     boolean hasOtherThanLogin() {
-        return all.stream().anyMatch(each -> !each.commandName().equals("connection.auth"));
+        return all.stream().anyMatch(each -> !ConnectionCommandDescriptors.isLogin(each.commandName()));
     }
 
     boolean hasOnlyChangesOfAccounts() {

@@ -8,6 +8,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -287,7 +288,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (command.isEmpty()) {
             throw JsonObjectReader.invalid("field 'command' is missing or not a string");
         }
-        if (command.equals("connection.auth")) {
+        if (ConnectionCommandDescriptors.isLogin(command)) {
             checkLoginSize();
         } else if (hookSession() != null) {
             connect();
@@ -412,7 +413,7 @@ final class WebSocketCommandCall extends WebSocketCall {
             connection.commands().done(this);
             return;
         }
-        if (commandName().equals("connection.auth")
+        if (ConnectionCommandDescriptors.isLogin(commandName())
                 && !hasFailed()
                 && connection.loop().isMember()) {
             connection.commands().loggedIn(encoded());

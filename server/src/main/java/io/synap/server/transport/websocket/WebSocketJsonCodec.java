@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
@@ -93,7 +94,7 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
                 CommandEnvelope.requestId(envelope.get("request_id")),
                 name,
                 JsonObjectReader.of(envelope),
-                keepsText || name.equals("connection.auth") ? message : NO_TEXT);
+                keepsText || ConnectionCommandDescriptors.isLogin(name) ? message : NO_TEXT);
         return new Message(IdempotencySessionId.NONE, List.of(request));
     }
 
