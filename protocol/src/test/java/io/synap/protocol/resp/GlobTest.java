@@ -67,6 +67,13 @@ final class GlobTest {
         }
     }
 
+    @Test
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aLongClassIsNotReadAtEveryPositionOfALongText() {
+        String text = "a".repeat(32 << 20);
+        assertThat(glob("*[" + "b".repeat(500) + "]*").matches(text)).isFalse();
+    }
+
     /** The texts repeat one letter, so that many patterns exceed the limit of backtracking. */
     @Test
     void aPatternMatchesWhatTheSequenceOfItsSymbolsMatches() {

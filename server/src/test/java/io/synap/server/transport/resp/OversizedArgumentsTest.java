@@ -56,4 +56,36 @@ final class OversizedArgumentsTest {
         assertThat(call("CONFIG GET", Collections.nCopies(1001, "*"))).startsWith("-LIMITREACHED CONFIG GET");
         assertThat(call("CONFIG GET", List.of("*[" + "x".repeat(1 << 16)))).startsWith("-LIMITREACHED CONFIG GET");
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "HSCAN long-hash 0 MATCH",
+                "SSCAN long-set 0 MATCH",
+                "ZSCAN long-zset 0 MATCH",
+                "SCAN 0 COUNT 1000 MATCH",
+                "KEYS"
+            })
+    void patternThatNeedsManyPassesOverANameIsRefused(String command) throws IOException {
+        String name = "a".repeat(20_000);
+        call("HSET long-hash", List.of(name, "value"));
+        call("SADD long-set", List.of(name));
+        call("ZADD long-zset 1", List.of(name));
+        call("SET", List.of(name, "value"));
+
+        assertThat(call(command, List.of("*" + "a".repeat(10_000) + "b*")))
+                .startsWith("-ERR the pattern is too complex");
+        assertThat(call(command, List.of("*" + "a".repeat(500) + "b*"))).endsWith("*0\r\n");
+        assertThat(call(command, List.of("*" + "a".repeat(10_000) + "*"))).contains(name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {" flags=no-writes", ",no-writes"})
+    void shebangWithManyWordsIsRefused(String word) throws IOException {
+        String script = "#!lua flags=no-writes%s\nreturn 1";
+        assertThat(call("EVAL", List.of(script.formatted(word.repeat(10)), "0")))
+                .isEqualTo(":1\r\n");
+        assertThat(call("EVAL", List.of(script.formatted(word.repeat(200)), "0")))
+                .startsWith("-ERR Unexpected flag");
+    }
 }

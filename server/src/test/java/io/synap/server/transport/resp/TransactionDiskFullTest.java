@@ -171,4 +171,28 @@ final class TransactionDiskFullTest {
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
     }
+
+    @Test
+    void transactionPublishesToAShardChannel() throws IOException {
+        assertThat(exec(client, "LPOP pending", "SPUBLISH channel job")).isEqualTo("*2\r\n$3\r\njob\r\n:0\r\n");
+    }
+
+    @Test
+    void transactionRemovesNothingWhileAScriptHoldsTheRoomOfItsEvent() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SCREATE", "room");
+        try (RawRespConnection script = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            script.send(RawRespConnection.encode(
+                    List.of("EVAL", "while redis.call('PUBSUB', 'NUMSUB', 'go')[2] == 0 do end", "1", "room")));
+            Eventually.until(server.node().longScriptLocks()::isAnyHeld);
+            client.send("MULTI\r\nLPOP pending\r\nSPUBLISH room event job\r\nEXEC\r\n");
+            assertThat(client.reply() + client.reply() + client.reply()).endsWith("+QUEUED\r\n");
+            other.call("SUBSCRIBE", "go");
+            client.reply();
+            script.reply();
+        }
+        assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending') + redis.call('XLEN', 'room')", "0"))
+                .isEqualTo(":1\r\n");
+    }
 }

@@ -215,4 +215,16 @@ final class TransactionMemoryTest {
                 .contains("earlier writes remain");
         assertThat(client.call("EXISTS", "runs", "7", "9")).isEqualTo(":2\r\n");
     }
+
+    @Test
+    void transactionIsRefusedBeforeItsRemovalIfItsEventDoesNotFit() throws IOException {
+        client.call("RPUSH", "pending", "job");
+        client.call("XADD", "room", "*", "f", "x".repeat(100_000));
+        budget.change(MIB, EvictionPolicy.NOEVICTION);
+        budget.boundFamilies(5);
+
+        assertThat(exec(client, "SPUBLISH room event job", "LPOP pending")).startsWith("-EXECABORT");
+        assertThat(exec(client, "LPOP pending", "SPUBLISH room event job")).startsWith("-EXECABORT");
+        assertThat(client.call("LLEN", "pending")).isEqualTo(":1\r\n");
+    }
 }

@@ -1,0 +1,85 @@
+package io.synap.server.transport.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.logs.descriptor.LogProjectDescriptors;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.Eventually;
+import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.StubLogCommand;
+import io.synap.server.lifecycle.TestServer;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A waiting WebSocket command keeps its message, so the message counts as memory after its client has left. */
+@Timeout(60)
+final class WaitingCommandMemoryTest {
+    private static final String TEXT = "x".repeat(200_000);
+
+    private final long before = RequestHeapBudget.OF_PROCESS.taken();
+
+    private boolean isCounted() {
+        return RequestHeapBudget.OF_PROCESS.taken() - before > TEXT.length() / 2;
+    }
+
+    private static void disconnectAll(DataNode node) {
+        Eventually.until(() -> node.clients().disconnect(_ -> true) == 0);
+    }
+
+    @Test
+    void commandOfAnExtensionCountsUntilItsHandlerEnds() throws IOException {
+        CompletableFuture<Boolean> began = new CompletableFuture<>();
+        CompletableFuture<Boolean> ends = new CompletableFuture<>();
+        try (LogServerFixture server = LogServerFixture.start()) {
+            StubLogCommand.of("GET", LogProjectDescriptors.GET_PROJECT).answers(server, _ -> {
+                began.complete(true);
+                var _ = ends.join();
+                throw new SynapException(ErrorCode.NOT_SUPPORTED);
+            });
+            try {
+                try (RawWebSocketClient client = RawWebSocketClient.open(server.port(), "/ws")) {
+                    client.command("logs.get_project", "{'project':'p','padding':'" + TEXT + "'}");
+                    Eventually.until(began::isDone);
+                }
+                disconnectAll(TestServer.node(server.server()));
+                assertThat(isCounted()).isTrue();
+            } finally {
+                ends.complete(true);
+            }
+            Eventually.until(() -> !isCounted());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void writeCountsWhileItWaitsForAScript(boolean serverStops) throws IOException {
+        try (HttpServerFixture server = new HttpServerFixture()) {
+            DataNode node = server.node();
+            node.longScriptLocks().busyAfter(HttpServerFixture.NEVER_MILLIS);
+            try (RawWebSocketClient script = RawWebSocketClient.open(server, "/ws");
+                    RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+                script.command("redis.call", "{'args':['EVAL','while true do end',1,'k']}");
+                Eventually.until(node.longScriptLocks()::isAnyHeld);
+                // Small enough to be executed in the turn in which it is counted.
+                client.command("kv.set", "{'key':'k','value':'" + TEXT + "'}");
+                Eventually.until(this::isCounted);
+            }
+            disconnectAll(node);
+            assertThat(isCounted()).isTrue();
+            if (!serverStops) {
+                try (RawWebSocketClient admin = RawWebSocketClient.open(server, "/ws")) {
+                    admin.ask("redis.call", "{'args':['SCRIPT','KILL']}");
+                }
+                Eventually.until(() -> !isCounted());
+            }
+        }
+        Eventually.until(() -> !isCounted());
+    }
+}
