@@ -1,11 +1,14 @@
 package io.synap.protocol.resp;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A pattern as in Redis' KEYS: {@code ?} matches one byte, {@code *} any number, {@code [a-z]}, {@code [^a]}, and a
@@ -21,10 +24,16 @@ public final class Glob {
     private static final int CLASS_BYTES_MAX = 3 + 2 * 256;
 
     /** Backtracking may discard this many bytes of the pattern for each byte of the text. */
-    private static final int BACKTRACKED_PER_BYTE_MAX = 16;
+    private static final int BACKTRACKED_PER_BYTE_MAX = 4;
+
+    /** And this many more, which take about as long as the start of Shift-And. */
+    private static final int BACKTRACKED_FREE = 1024;
+
+    private static final int SCAN_PASSES_MAX = 8;
 
     private final byte[] pattern;
     private final boolean everything;
+    private final int passesMax;
 
     /** The position of the last star; -1 if there is none. */
     private final int lastStar;
@@ -32,7 +41,13 @@ public final class Glob {
     /** The number of symbols after the last star. */
     private final int suffixLength;
 
+    /** For a pattern or for texts whose length has a small limit. */
     public Glob(byte[] pattern) {
+        this(pattern, Integer.MAX_VALUE);
+    }
+
+    private Glob(byte[] pattern, int passesMax) {
+        this.passesMax = passesMax;
         this.pattern = pattern.length <= CLASS_BYTES_MAX ? pattern.clone() : shortened(pattern);
         this.everything = pattern.length == 1 && pattern[0] == '*';
         int star = -1;
@@ -48,12 +63,13 @@ public final class Glob {
         this.suffixLength = symbols;
     }
 
+    /** For a client's pattern on stored names. A match takes linear time, or throws INVALID_ARGUMENT. */
+    public static Glob forScan(byte[] pattern) {
+        return new Glob(pattern, SCAN_PASSES_MAX);
+    }
+
     private int endOfSymbol(int at) {
-        return switch (pattern[at]) {
-            case '[' -> readClass(pattern, at, new BitSet(256));
-            case '\\' -> Math.min(at + 2, pattern.length);
-            default -> at + 1;
-        };
+        return Math.abs(one(at, (byte) 0));
     }
 
     /** The same pattern without repeated stars, and without repeated members in its long classes. */
@@ -81,12 +97,14 @@ public final class Glob {
     }
 
     /**
-     * Reads a class as {@link #oneOf} does, and returns the position after it.
+     * Returns the position after a class, negated if the class does not match the letter.
      *
      * @param listed gets its members, counted from {@link Byte#MIN_VALUE}
      */
-    private static int readClass(byte[] pattern, int bracket, BitSet listed) {
-        int at = bracket + (isNegated(pattern, bracket) ? 2 : 1);
+    private static int readClass(byte[] pattern, int bracket, byte letter, @Nullable BitSet listed) {
+        boolean negated = isNegated(pattern, bracket);
+        boolean found = false;
+        int at = bracket + (negated ? 2 : 1);
         for (; at < pattern.length && pattern[at] != ']'; at++) {
             byte first = pattern[at];
             if (first == '\\' && at + 1 < pattern.length) {
@@ -94,10 +112,19 @@ public final class Glob {
             } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
                 at += 2;
             }
-            listed.set(
-                    Math.min(first, pattern[at]) - Byte.MIN_VALUE, Math.max(first, pattern[at]) - Byte.MIN_VALUE + 1);
+            int low = Math.min(first, pattern[at]);
+            int high = Math.max(first, pattern[at]);
+            found |= letter >= low && letter <= high;
+            if (listed != null) {
+                listed.set(low - Byte.MIN_VALUE, high - Byte.MIN_VALUE + 1);
+            }
         }
-        return Math.min(at + 1, pattern.length);
+        int end = Math.min(at + 1, pattern.length);
+        return found == negated ? -end : end;
+    }
+
+    private static int readClass(byte[] pattern, int bracket, BitSet listed) {
+        return Math.abs(readClass(pattern, bracket, (byte) 0, listed));
     }
 
     /** Returns the position after the class. */
@@ -167,8 +194,8 @@ public final class Glob {
                 at = next;
                 in++;
             } else if (starAt >= 0) {
-                backtracked += at - starAt;
-                if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length) {
+                backtracked += -next - starAt - 1;
+                if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length + BACKTRACKED_FREE) {
                     return matchesBitParallel(starAt + 1, text + starIn, length - starIn);
                 }
                 at = starAt + 1;
@@ -198,7 +225,13 @@ public final class Glob {
         Arrays.fill(ends, -1);
         long[] masks = new long[256];
         int firstWord = 0;
-        for (int at = from; at < pattern.length; ) {
+        for (int at = from, passes = 0; at < pattern.length; passes++) {
+            if (passes == passesMax) {
+                throw new SynapException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "the pattern is too complex for a stored name; shorten it to " + passesMax * Long.SIZE
+                                + " characters");
+            }
             Arrays.fill(masks, 0);
             long beforeStar = 0;
             long last = 0;
@@ -246,40 +279,16 @@ public final class Glob {
         return end;
     }
 
-    /** Matches one byte; returns the next position in the pattern, or -1 if the byte does not match. */
+    /** Returns the position after a symbol, negated if the symbol does not match the letter. */
     private int one(int at, byte letter) {
         return switch (pattern[at]) {
             case '?' -> at + 1;
-            case '[' -> oneOf(at + 1, letter);
+            case '[' -> readClass(pattern, at, letter, null);
             case '\\' -> {
-                int literal = at + 1 < pattern.length ? at + 1 : at;
-                yield pattern[literal] == letter ? literal + 1 : -1;
+                int end = Math.min(at + 2, pattern.length);
+                yield pattern[end - 1] == letter ? end : -end;
             }
-            default -> pattern[at] == letter ? at + 1 : -1;
+            default -> pattern[at] == letter ? at + 1 : -(at + 1);
         };
-    }
-
-    private int oneOf(int from, byte letter) {
-        int at = from;
-        boolean not = at < pattern.length && pattern[at] == '^';
-        if (not) {
-            at++;
-        }
-        boolean found = false;
-        while (at < pattern.length && pattern[at] != ']') {
-            if (pattern[at] == '\\' && at + 1 < pattern.length) {
-                at++;
-                found |= pattern[at] == letter;
-            } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
-                int low = Math.min(pattern[at], pattern[at + 2]);
-                int high = Math.max(pattern[at], pattern[at + 2]);
-                found |= letter >= low && letter <= high;
-                at += 2;
-            } else {
-                found |= pattern[at] == letter;
-            }
-            at++;
-        }
-        return found != not ? Math.min(at + 1, pattern.length) : -1;
     }
 }

@@ -64,7 +64,7 @@ public final class RespCollectionScanCommand {
                 }
             } else if (more && request.is(i, "MATCH")) {
                 i++;
-                match = new Glob(request.arguments().bytes(i));
+                match = Glob.forScan(request.arguments().bytes(i));
             } else if (!option.isEmpty() && request.is(i, option)) {
                 pairs = false;
             } else {

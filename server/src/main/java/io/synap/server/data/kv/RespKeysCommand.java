@@ -42,7 +42,7 @@ final class RespKeysCommand {
         this.gathered = loop.newReply(call.reply().isResp3());
         this.arguments = SlowLog.cut(call.arguments());
         this.collector = new KeyCollector(
-                gathered, call.allowed(), new Glob(call.arguments().bytes(1)), null);
+                gathered, call.allowed(), Glob.forScan(call.arguments().bytes(1)), null);
     }
 
     static void execute(RespCommandContext call) {
