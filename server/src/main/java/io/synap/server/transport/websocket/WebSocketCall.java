@@ -1,8 +1,6 @@
 package io.synap.server.transport.websocket;
 
-import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
@@ -97,13 +95,9 @@ abstract class WebSocketCall extends ConnectionCommandCall {
         connection.commands().deferred().awaitsData(this);
     }
 
-    /** Only for commands that need no login: their stages always complete, so the memory is always released. */
     @Override
     protected void retainedBy(CompletionStage<?> stage) {
-        CommandSpec known = command();
-        if (known != null && known.has(RedisCommandFlag.NO_AUTH)) {
-            connection.commands().countMemoryUntil(this, stage);
-        }
+        connection.commands().countMemoryUntil(this, stage);
     }
 
     /** Whether it was authorized on this node, and waits for data. */

@@ -12,7 +12,6 @@ import io.synap.server.core.value.ProtoFrameCodec;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.ShardGroupConnector;
 import java.util.ArrayDeque;
-import java.util.IdentityHashMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +30,8 @@ final class WebSocketCommandPipeline {
     private final SubprotocolCodec codec;
     /** Commands that wait until earlier ones finish. */
     private @Nullable ArrayDeque<Waiting> requests;
-    /** The counted memory of running commands; null when there is none. */
-    private @Nullable IdentityHashMap<WebSocketCall, WebSocketHeapReservation> memory;
+    /** Null until a counted command runs. */
+    private @Nullable RunningCommandMemory memory;
 
     /** The session that the client named last. */
     private IdempotencySessionId session = IdempotencySessionId.NONE;
@@ -221,12 +220,10 @@ final class WebSocketCommandPipeline {
     private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation taken) {
         inFlight++;
         if (taken != null) {
-            IdentityHashMap<WebSocketCall, WebSocketHeapReservation> all = memory;
-            if (all == null) {
-                all = new IdentityHashMap<>();
-                memory = all;
+            if (memory == null) {
+                memory = new RunningCommandMemory(connection);
             }
-            all.put(call, taken);
+            memory.put(call, taken);
         }
         CommandExecutor commands = connection.loop().commands();
         commands.trace(call);
@@ -415,20 +412,19 @@ final class WebSocketCommandPipeline {
 
     void awaitsLogCapacity(WebSocketCall call, boolean waits) {
         awaitingLogCapacity = waits;
-        if (waits) {
-            deferred().add(call);
-        } else {
-            connection.touch();
-        }
+        holdChanged(call, waits);
     }
 
     void awaitsHook(WebSocketCall call, boolean waits) {
         awaitingHook += waits ? 1 : -1;
+        holdChanged(call, waits);
+    }
+
+    private void holdChanged(WebSocketCall call, boolean waits) {
         if (waits) {
             deferred().add(call);
-        } else if (connection.isClosing()) {
-            releaseMemory();
         } else {
+            releaseMemory();
             connection.touch();
         }
     }
@@ -484,16 +480,14 @@ final class WebSocketCommandPipeline {
     }
 
     void countMemoryUntil(WebSocketCall call, CompletionStage<?> stage) {
-        WebSocketHeapReservation taken = memory == null ? null : memory.get(call);
-        if (taken != null) {
-            taken.keepUntil(stage, connection.executor());
+        if (memory != null) {
+            memory.countUntil(call, stage);
         }
     }
 
-    /** A command that waits for a hook keeps its message after the client has left, so it counts until then. */
     private void releaseMemory() {
-        if (memory != null && awaitingHook == 0) {
-            memory.values().forEach(WebSocketHeapReservation::release);
+        if (memory != null) {
+            memory.releaseIfUnused();
         }
     }
 }

@@ -59,6 +59,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private final List<SubprotocolCodec> codecs;
 
     private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
+    /** Of closed connections whose commands still wait. */
+    private final Set<RunningCommandMemory> retained = new LinkedHashSet<>();
+
     private final ArrayDeque<WebSocketConnection> touched = new ArrayDeque<>();
     private final ReplyFlushQueue<WebSocketConnection> flushes;
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
@@ -334,6 +337,16 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
     }
 
+    /** Returns whether the memory stays counted. It does not after a stop, because a wait may never end then. */
+    boolean retain(RunningCommandMemory memory, boolean waits) {
+        if (waits && stopped == null) {
+            retained.add(memory);
+            return true;
+        }
+        retained.remove(memory);
+        return false;
+    }
+
     private void sweepAll(long now) {
         // A copy, because connections that time out leave the set.
         for (WebSocketConnection connection : List.copyOf(connections)) {
@@ -346,6 +359,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     public Future<Void> stop() {
         Promise<Void> promise = Promise.promise();
         stopped = promise;
+        List.copyOf(retained).forEach(RunningCommandMemory::releaseIfUnused);
         if (connections.isEmpty()) {
             promise.complete();
         }
