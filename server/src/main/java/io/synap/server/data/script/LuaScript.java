@@ -19,6 +19,9 @@ public final class LuaScript {
     /** One instruction can join all operands of an expression, and so multiply the memory in use by their number. */
     private static final int UNGUARDED_JOINS_MAX = 8;
 
+    /** The rest of a longer list stays one word, which is no valid option or flag. */
+    private static final int SHEBANG_WORDS_MAX = 100;
+
     private final byte[] code;
     private final String digest;
     private final int start;
@@ -56,7 +59,7 @@ public final class LuaScript {
                 throw error("Unknown lua shebang option: " + option);
             }
             String names = option.substring("flags=".length());
-            for (String name : names.isEmpty() ? new String[0] : names.split(",", -1)) {
+            for (String name : names.isEmpty() ? new String[0] : names.split(",", SHEBANG_WORDS_MAX)) {
                 flags.add(
                         ScriptFlag.named(name).orElseThrow(() -> error("Unexpected flag in script shebang: " + name)));
             }
@@ -81,7 +84,7 @@ public final class LuaScript {
     }
 
     static List<String> words(String line) {
-        return List.of(line.strip().split("\\s+", -1));
+        return List.of(line.strip().split("\\s+", SHEBANG_WORDS_MAX));
     }
 
     static SynapException error(String message) {
