@@ -111,9 +111,13 @@ public final class PubSubDescriptors {
     static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
     static final CommandSpec SPUBLISH = ALL.other(
                     Permission.WRITE, "pubsub.spublish", "Publishes a message to a shard channel.")
-            .redisOnly("SPUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
-            // With a further argument it appends to a room.
-            .with(CommandTrait.NEEDS_DISK);
+            .redisOnly("SPUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST);
+
+    /** {@code SPUBLISH room event data} of the compatible API. The catalogue lists only the form of Redis. */
+    static final CommandSpec SPUBLISH_EVENT = SPUBLISH.renamed(SPUBLISH.name())
+            .redis("SPUBLISH", 4, KeySpec.NONE, RedisCommandFlag.WRITE, RedisCommandFlag.DENYOOM)
+            .freeze();
+
     static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");
     static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
     static final CommandSpec PUBSUB = ALL.other(

@@ -78,7 +78,8 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 PubSubDescriptors.SUNSUBSCRIBE,
                 call -> unsubscribe(call, ChannelPattern.Kind.SHARD_CHANNEL, ChannelPattern::shardChannel));
         table.add(PubSubDescriptors.PUBLISH, call -> publish(call, false));
-        table.add(PubSubDescriptors.SPUBLISH, this::publishToShard);
+        table.add(PubSubDescriptors.SPUBLISH, call -> publish(call, true));
+        table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, publishEvent);
         SubcommandDispatcher reports = new SubcommandDispatcher("PUBSUB");
         reports.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
             channels(call, false);
@@ -97,15 +98,6 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             subscribers(call, true);
         });
         table.add(PubSubDescriptors.PUBSUB, reports);
-    }
-
-    /** SPUBLISH channel message, or SPUBLISH room event data. */
-    private void publishToShard(RespCommandContext call) {
-        if (call.count() == 3) {
-            publish(call, true);
-        } else {
-            publishEvent.execute(call);
-        }
     }
 
     private static ChannelPattern argument(

@@ -119,7 +119,7 @@ public final class MultiExecTransaction {
                 : 0;
         publishes |= command.publishes();
         long used = call.loop().atomic().shardsOf(spec, arguments);
-        usesAll |= undeclared || (used != 0 && !spec.keys().any());
+        usesAll |= undeclared || (!spec.keys().any() && (used != 0 || command.writes()));
         if (spec.keys().any() && used != 0) {
             firstSlot = shards == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
             shards |= used;

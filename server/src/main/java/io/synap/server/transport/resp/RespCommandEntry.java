@@ -60,12 +60,9 @@ public record RespCommandEntry(
         return new RespCommandEntry(index, spec, name, spec.writes(), isBrief, memberAt, handler);
     }
 
-    /**
-     * Whether the number of arguments is valid, including the name. SPUBLISH of the original Synap protocol has one
-     * more argument than that of Redis.
-     */
+    /** Whether the number of arguments is valid, including the name. */
     public boolean accepts(int arguments) {
-        return spec.accepts(arguments) || (arguments == 4 && lowerName.equals("spublish"));
+        return spec.accepts(arguments);
     }
 
     /** Whether its reply can be large, and it cannot be executed a second time. */

@@ -22,23 +22,31 @@ public final class RespCommandTable {
     /** By the name of the command. A decorator hides the type of a handler. */
     private final Map<String, SubcommandDispatcher> containers;
 
+    /** By the lower-case name of the command. */
+    private final Map<String, RespCommandEntry> overloads;
+
     RespCommandTable() {
-        this(new CaseInsensitiveNameTable<>(), new HashMap<>(), (_, handler) -> handler);
+        this(new CaseInsensitiveNameTable<>(), new HashMap<>(), new HashMap<>(), (_, handler) -> handler);
     }
 
     private RespCommandTable(
             CaseInsensitiveNameTable<RespCommandEntry> commands,
             Map<String, SubcommandDispatcher> containers,
+            Map<String, RespCommandEntry> overloads,
             BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator) {
         this.commands = commands;
         this.containers = containers;
+        this.overloads = overloads;
         this.decorator = decorator;
     }
 
     /** A view of this table that wraps each handler when it is added. */
     public RespCommandTable decorated(BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> wrapper) {
         return new RespCommandTable(
-                commands, containers, (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
+                commands,
+                containers,
+                overloads,
+                (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
     }
 
     public void add(CommandSpec command, RespCommandHandler handler) {
@@ -49,6 +57,13 @@ public final class RespCommandTable {
             containers.put(respName, container);
         }
         commands.put(respName, RespCommandEntry.of(index, spec, decorator.apply(spec, handler)));
+    }
+
+    /** Adds a form of a command that has another number of arguments, and a descriptor of its own. */
+    public void addOverload(CommandSpec form, RespCommandHandler handler) {
+        RespCommandEntry entry =
+                RespCommandEntry.of(CommandCatalogue.indexOf(form.redisName()), form, decorator.apply(form, handler));
+        overloads.put(entry.lowerName(), entry);
     }
 
     /** The subcommands of a command; none if it has none. */
@@ -68,7 +83,12 @@ public final class RespCommandTable {
 
     @Nullable
     public RespCommandEntry find(RespArguments arguments) {
-        return find(arguments.address(0), arguments.length(0));
+        RespCommandEntry command = find(arguments.address(0), arguments.length(0));
+        if (command == null || command.accepts(arguments.count())) {
+            return command;
+        }
+        RespCommandEntry overload = overloads.get(command.lowerName());
+        return overload != null && overload.accepts(arguments.count()) ? overload : command;
     }
 
     @Nullable

@@ -21,7 +21,6 @@ import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.RespStreamReader;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.nio.charset.StandardCharsets;
@@ -108,10 +107,6 @@ final class RespCompatStreamCommands {
     /** SPUBLISH room event data: replies with the event's offset. */
     void publish(RespCommandContext call) {
         call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
-        // SPUBLISH is no write in the catalogue, so the dispatcher has not checked this.
-        if (!call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
-            return;
-        }
         rooms.beginAppend(call.nameAt(1), false);
         rooms.beginEvent();
         rooms.field(StreamEventFieldFormat.EVENT, call.argument(2));
