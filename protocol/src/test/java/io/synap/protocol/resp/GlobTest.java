@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -69,6 +70,7 @@ final class GlobTest {
 
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("nightly")
     void aLongClassIsNotReadAtEveryPositionOfALongText() {
         String text = "a".repeat(32 << 20);
         assertThat(glob("*[" + "b".repeat(500) + "]*").matches(text)).isFalse();

@@ -13,6 +13,7 @@ import io.synap.server.extension.StubLogCommand;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ final class WaitingCommandMemoryTest {
     }
 
     @Test
+    @Tag("nightly")
     void commandOfAnExtensionCountsUntilItsHandlerEnds() throws IOException {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         CompletableFuture<Boolean> ends = new CompletableFuture<>();

@@ -137,7 +137,6 @@ final class TransactionDiskFullTest {
                 "RENAMENX next pending",
                 "MOVE next 1",
                 "SMOVE next pending job",
-                "SPUBLISH room event job",
                 "XGROUP CREATE pending group 0 MKSTREAM"
             })
     void transactionRemovesNothingBeforeARefusedMove(String move) throws IOException {
@@ -170,6 +169,20 @@ final class TransactionDiskFullTest {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
+    }
+
+    @Test
+    void transactionRemovesNothingBeforeARefusedEvent() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SCREATE", "room");
+        client.call("MULTI");
+        client.call("DEL", "pending");
+        assertThat(client.call("SPUBLISH", "room", "event", "job")).isEqualTo("+QUEUED\r\n");
+        capacity = LogCapacity.REMOVALS_ONLY;
+
+        assertThat(client.call("EXEC")).startsWith("-EXECABORT").contains("MISCONF");
+        assertThat(exec(client, "DEL pending", "SPUBLISH room event job")).startsWith("-EXECABORT");
+        assertThat(client.call("LLEN", "pending")).isEqualTo(":1\r\n");
     }
 
     @Test
