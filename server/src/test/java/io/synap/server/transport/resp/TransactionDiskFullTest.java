@@ -137,7 +137,6 @@ final class TransactionDiskFullTest {
                 "RENAMENX next pending",
                 "MOVE next 1",
                 "SMOVE next pending job",
-                "SPUBLISH room event job",
                 "XGROUP CREATE pending group 0 MKSTREAM"
             })
     void transactionRemovesNothingBeforeARefusedMove(String move) throws IOException {
@@ -170,5 +169,43 @@ final class TransactionDiskFullTest {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
+    }
+
+    @Test
+    void transactionRemovesNothingBeforeARefusedEvent() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SCREATE", "room");
+        client.call("MULTI");
+        client.call("DEL", "pending");
+        assertThat(client.call("SPUBLISH", "room", "event", "job")).isEqualTo("+QUEUED\r\n");
+        capacity = LogCapacity.REMOVALS_ONLY;
+
+        assertThat(client.call("EXEC")).startsWith("-EXECABORT").contains("MISCONF");
+        assertThat(exec(client, "DEL pending", "SPUBLISH room event job")).startsWith("-EXECABORT");
+        assertThat(client.call("LLEN", "pending")).isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void transactionPublishesToAShardChannel() throws IOException {
+        assertThat(exec(client, "LPOP pending", "SPUBLISH channel job")).isEqualTo("*2\r\n$3\r\njob\r\n:0\r\n");
+    }
+
+    @Test
+    void transactionRemovesNothingWhileAScriptHoldsTheRoomOfItsEvent() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SCREATE", "room");
+        try (RawRespConnection script = new RawRespConnection(server.port());
+                RawRespConnection other = new RawRespConnection(server.port())) {
+            script.send(RawRespConnection.encode(
+                    List.of("EVAL", "while redis.call('PUBSUB', 'NUMSUB', 'go')[2] == 0 do end", "1", "room")));
+            Eventually.until(server.node().longScriptLocks()::isAnyHeld);
+            client.send("MULTI\r\nLPOP pending\r\nSPUBLISH room event job\r\nEXEC\r\n");
+            assertThat(client.reply() + client.reply() + client.reply()).endsWith("+QUEUED\r\n");
+            other.call("SUBSCRIBE", "go");
+            client.reply();
+            script.reply();
+        }
+        assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending') + redis.call('XLEN', 'room')", "0"))
+                .isEqualTo(":1\r\n");
     }
 }
