@@ -2,9 +2,11 @@ package io.synap.cli.command;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.synap.protocol.file.DurableRename;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -26,11 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Replaces a file only when its content is complete, so that a failed command leaves the previous one. The file keeps
- * its owner, group and permissions; other hard links keep the previous content. A pipe, a device and a file in a
- * read-only directory are written in place. A file descriptor is appended to. Stateless.
- */
+/** Replaces a file only when its content is complete, so that a failed command leaves the previous one. Stateless. */
 public final class OutputFile {
     /** The permissions of a file that is created, before the umask. */
     public enum Access {
@@ -58,6 +56,17 @@ public final class OutputFile {
         T writeTo(OutputStream out) throws IOException;
     }
 
+    /** Reads and writes an empty temporary file in that folder, and leaves the channel open. */
+    @FunctionalInterface
+    public interface SeekableContent<T> {
+        T writeTo(FileChannel channel, Path folder) throws IOException;
+    }
+
+    @FunctionalInterface
+    private interface Replacement {
+        void replace(Path part, Path file) throws IOException;
+    }
+
     private static final Path DESCRIPTORS = Path.of("/dev/fd");
     private static final int LINKS_MAX = 40;
 
@@ -83,7 +92,10 @@ public final class OutputFile {
         return Optional.empty();
     }
 
-    /** Returns the result of the content. */
+    /**
+     * Returns the result of the content. The file keeps its owner, group and permissions; other hard links keep the previous content. A
+     * pipe, a device and a file in a read-only directory are written in place. A file descriptor is appended to.
+     */
     public static <T> T write(Path given, Access access, Content<T> content) throws IOException {
         Optional<Path> descriptor = descriptor(given);
         if (descriptor.isPresent()) {
@@ -93,7 +105,7 @@ public final class OutputFile {
         if (!isFile && Files.exists(given, LinkOption.NOFOLLOW_LINKS)) {
             return writeInPlace(given, access, content);
         }
-        Path file = isFile ? given.toRealPath() : given.toAbsolutePath();
+        Path file = resolve(given);
         Path folder = Objects.requireNonNull(file.getParent());
         if (!Files.isDirectory(folder)) {
             throw new NoSuchFileException(folder.toString());
@@ -101,17 +113,49 @@ public final class OutputFile {
         if (!Files.isWritable(folder) || (isFile && !Files.isWritable(file))) {
             return writeInPlace(given, access, content);
         }
-        Path part = Files.createTempFile(folder, ".synap-", ".part", (isFile ? Access.OWNER : access).attributes(file));
+        SeekableContent<T> buffered = (channel, _) -> {
+            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
+            T result = content.writeTo(out);
+            out.flush();
+            return result;
+        };
+        return replace(file, isFile ? Access.OWNER : access, buffered, (part, target) -> move(part, target, access));
+    }
+
+    /**
+     * Returns the result of the content. The file is replaced atomically and durably, by one that only its owner can read.
+     *
+     * @throws IllegalArgumentException if it could only be written in place
+     */
+    public static <T> T writeDurably(Path given, SeekableContent<T> content) throws IOException {
+        Path file = resolve(given);
+        Path folder = file.resolveSibling(".");
+        if (given.toString().equals("-")
+                || isDescriptor(given)
+                || (Files.exists(file) && !Files.isRegularFile(file))
+                || !Files.isDirectory(folder)
+                || !Files.isWritable(folder)) {
+            throw new IllegalArgumentException("'" + given + "' is not a file in a writable directory");
+        }
+        return replace(file, Access.OWNER, content, DurableRename::replace);
+    }
+
+    private static Path resolve(Path given) throws IOException {
+        return Files.isRegularFile(given) ? given.toRealPath() : given.toAbsolutePath();
+    }
+
+    private static <T> T replace(Path file, Access access, SeekableContent<T> content, Replacement replacement)
+            throws IOException {
+        Path folder = Objects.requireNonNull(file.getParent());
+        Path part = Files.createTempFile(folder, ".synap-", ".part", access.attributes(file));
         part.toFile().deleteOnExit();
         try {
             T result;
-            try (FileChannel channel = FileChannel.open(part, WRITE)) {
-                OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
-                result = content.writeTo(out);
-                out.flush();
+            try (FileChannel channel = FileChannel.open(part, READ, WRITE)) {
+                result = content.writeTo(channel, folder);
                 channel.force(true);
             }
-            move(part, file, access);
+            replacement.replace(part, file);
             return result;
         } finally {
             Files.deleteIfExists(part);

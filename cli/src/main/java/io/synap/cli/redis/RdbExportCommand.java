@@ -8,19 +8,18 @@ import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.cli.resp.ConfigAndSlowlogCliCommands;
-import io.synap.protocol.file.DurableRename;
 import io.synap.protocol.rdb.RdbFileWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /** The command {@code export}. Stateless. */
 public final class RdbExportCommand {
 
     private static final CliParameter<Path> FILE =
             CliParameter.file("FILE", "", "The RDB file. It is replaced when the export is complete.");
+
+    private record Export(RdbExporter exporter, RdbFileWriter file, WriteCounter.Change change) {}
 
     private RdbExportCommand() {}
 
@@ -35,34 +34,21 @@ public final class RdbExportCommand {
     }
 
     private static int run(CliInvocation run) throws IOException {
-        Path given = run.get(FILE);
-        Path file =
-                Files.isSymbolicLink(given) && Files.isRegularFile(given) ? given.toRealPath() : given.toAbsolutePath();
-        Path folder = file.resolveSibling(".");
-        if (given.toString().equals("-")
-                || OutputFile.isDescriptor(given)
-                || (Files.exists(file) && !Files.isRegularFile(file))
-                || !Files.isDirectory(folder)
-                || !Files.isWritable(folder)) {
-            throw new IllegalArgumentException("'" + given + "' is not a file in a writable directory");
-        }
+        Export done = OutputFile.writeDurably(run.get(FILE), (channel, folder) -> write(run, channel, folder));
+        return report(done.exporter(), done.file(), done.change(), run.output());
+    }
+
+    private static Export write(CliInvocation run, FileChannel channel, Path folder) throws IOException {
         try (RedisNodeConnections nodes = RedisImportCommand.connect(run, ConfigAndSlowlogCliCommands.address(run))) {
-            Path partial = Files.createTempFile(folder, "synap-export-", ".tmp");
-            partial.toFile().deleteOnExit();
-            try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-                RdbFileWriter writer = new RdbFileWriter(channel);
-                String before = WriteCounter.read(nodes);
-                RdbExporter exporter = export(nodes, writer, folder, run.output());
-                WriteCounter.Change change = WriteCounter.compare(before, WriteCounter.read(nodes));
-                if (nodes.haveSlotsMoved(nodes.first())) {
-                    throw new IOException("a shard has migrated during the export, so keys can be missing; repeat it");
-                }
-                writer.finish();
-                DurableRename.replace(partial, file);
-                return report(exporter, writer, change, run.output());
-            } finally {
-                Files.deleteIfExists(partial);
+            RdbFileWriter writer = new RdbFileWriter(channel);
+            String before = WriteCounter.read(nodes);
+            RdbExporter exporter = export(nodes, writer, folder, run.output());
+            WriteCounter.Change change = WriteCounter.compare(before, WriteCounter.read(nodes));
+            if (nodes.haveSlotsMoved(nodes.first())) {
+                throw new IOException("a shard has migrated during the export, so keys can be missing; repeat it");
             }
+            writer.finish();
+            return new Export(exporter, writer, change);
         }
     }
 

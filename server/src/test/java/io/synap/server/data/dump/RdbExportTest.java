@@ -136,7 +136,7 @@ final class RdbExportTest extends RedisMigrationFixture {
                         .sorted(Comparator.comparing(RecordedEvent::getStartTime))
                         .map(event ->
                                 Path.of(String.valueOf(event.getString("path"))).normalize())
-                        .filter(path -> path.equals(folder) || path.toString().contains("synap-export-"))
+                        .filter(path -> path.equals(folder) || path.toString().endsWith(".part"))
                         .map(path -> path.equals(folder) ? "directory" : "file"))
                 .endsWith("file", "directory");
     }
@@ -163,7 +163,7 @@ final class RdbExportTest extends RedisMigrationFixture {
 
         assertThat(export()).endsWith("[5]");
         assertThat(file).hasContent("old");
-        assertThat(folder).isDirectoryNotContaining("glob:**.tmp");
+        assertThat(folder).isDirectoryNotContaining("glob:**.{tmp,part}");
         assertThat(start("export", folder).result()).endsWith("[2]");
     }
 
