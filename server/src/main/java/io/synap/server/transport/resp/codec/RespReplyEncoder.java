@@ -12,6 +12,9 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,15 @@ public final class RespReplyEncoder extends ReplyBuffer {
     private static final long OK = CaseInsensitiveNameTable.word("+OK\r\n", 0);
     private static final long NULL_BULK = CaseInsensitiveNameTable.word("$-1\r\n", 0);
     private static final long NULL_ARRAY = CaseInsensitiveNameTable.word("*-1\r\n", 0);
+
+    /** All replies share these, which have no stack trace, cause or suppressed exceptions. */
+    private static final Map<ErrorCode, SynapException> ERRORS = new EnumMap<>(ErrorCode.class);
+
+    static {
+        for (ErrorCode code : ErrorCode.values()) {
+            ERRORS.put(code, new SynapException(code));
+        }
+    }
 
     private boolean resp3;
     private int errors;
@@ -289,7 +301,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     public void error(ErrorCode code) {
-        error(new SynapException(code));
+        error(Objects.requireNonNull(ERRORS.get(code)));
     }
 
     /** An error line: prefix and message. Line breaks become spaces. */
