@@ -37,6 +37,9 @@ final class ShardingCliCommands {
     private static final CliParameter<Boolean> DISCARD = CliParameter.flag(
             "--discard", "discard", "Only remove the group's copies of shards that others have taken over.");
 
+    /** Scripts need {@code --yes} only for {@code --discard}, because released versions run the rest without it. */
+    private record TakeOverMode(String question, boolean scriptsConfirm, String resultLabel) {}
+
     private ShardingCliCommands() {}
 
     static void addTo(CliCommandGroup cluster) {
@@ -68,22 +71,35 @@ final class ShardingCliCommands {
                 .runs(ShardingCliCommands::takeOver);
     }
 
-    /** Scripts need {@code --yes} only for {@code --discard}, because released versions run the rest without it. */
     private static int takeOver(CliInvocation run) throws Exception {
-        boolean discards = run.has(DISCARD);
-        String question = discards
-                ? "Remove the data that group " + run.get(GROUP) + " has of shards that others have taken over?"
-                : run.has(DOWN)
-                        ? "Serve without these groups? Writes to a shard that had migrated to them are lost when they"
-                                + " return."
-                        : "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
-                                + " serve them?";
-        if ((discards || ConfirmationPrompt.canAsk(run)) && !ConfirmationPrompt.isConfirmed(run, question)) {
+        TakeOverMode mode = takeOverMode(run);
+        boolean asks = mode.scriptsConfirm() || ConfirmationPrompt.canAsk(run);
+        if (asks && !ConfirmationPrompt.isConfirmed(run, mode.question())) {
             return ExitCodes.NEGATIVE;
         }
-        return done(result -> (discards ? "shards discarded: " : "shards taken over: ")
-                        + result.get("shards").integer())
+        return done(result -> mode.resultLabel() + ": " + result.get("shards").integer())
                 .print(run, run.call("cluster.take_over"));
+    }
+
+    private static TakeOverMode takeOverMode(CliInvocation run) {
+        if (run.has(DISCARD)) {
+            return new TakeOverMode(
+                    "Remove the data that group " + run.get(GROUP) + " has of shards that others have taken over?",
+                    true,
+                    "shards discarded");
+        }
+        if (run.has(DOWN)) {
+            return new TakeOverMode(
+                    "Serve without these groups? Writes to a shard that had migrated to them are lost when they"
+                            + " return.",
+                    false,
+                    "shards taken over");
+        }
+        return new TakeOverMode(
+                "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
+                        + " serve them?",
+                false,
+                "shards taken over");
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */

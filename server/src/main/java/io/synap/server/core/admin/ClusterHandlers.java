@@ -95,6 +95,13 @@ final class ClusterHandlers {
     }
 
     private void takeOver(CommandCall call) {
+        call.await(
+                startTakeOver(call),
+                count -> call.out().beginObject().name("shards").number(count).endObject());
+    }
+
+    /** Starts the mode that the fields select. The result is a number of shards. */
+    private CompletionStage<Integer> startTakeOver(CommandCall call) {
         int group = small(call, "group");
         List<Integer> lost = groupNumbers(call, ClusterDescriptors.LOST);
         List<Integer> down = groupNumbers(call, ClusterDescriptors.DOWN);
@@ -103,16 +110,16 @@ final class ClusterHandlers {
                     ErrorCode.INVALID_ARGUMENT,
                     "lost and down exclude each other; name all as down until those return");
         }
-        boolean discards = call.payload().flag(ClusterDescriptors.DISCARD.name());
-        if (discards && !(lost.isEmpty() && down.isEmpty())) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "discard and a list of groups exclude each other");
+        if (call.payload().flag(ClusterDescriptors.DISCARD.name())) {
+            if (!lost.isEmpty() || !down.isEmpty()) {
+                throw new SynapException(ErrorCode.INVALID_ARGUMENT, "discard and a list of groups exclude each other");
+            }
+            return admin.cluster().discard(group);
         }
-        ClusterAdmin cluster = admin.cluster();
-        call.await(
-                discards
-                        ? cluster.discard(group)
-                        : down.isEmpty() ? cluster.takeOver(group, lost) : cluster.stopWaiting(group, down),
-                count -> call.out().beginObject().name("shards").number(count).endObject());
+        if (!down.isEmpty()) {
+            return admin.cluster().stopWaiting(group, down);
+        }
+        return admin.cluster().takeOver(group, lost);
     }
 
     private void rebalance(CommandCall call) {
