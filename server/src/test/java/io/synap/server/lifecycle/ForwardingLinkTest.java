@@ -116,14 +116,14 @@ class ForwardingLinkTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"closing handshake", "close frame", "no close frame"})
+    @ValueSource(strings = {"closing handshake", "close frame", "no close frame", "half-close"})
     void writeThatPrecedesTheEndOfItsConnectionIsExecuted(String end) throws Exception {
         JsonWebSocketClient watch = cluster.socketAfter(leader, "/ws", "kv.watch", "{'keys':['last']}");
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         writeFrame(frames, 1, "{'command':'connection.auth','payload':{'token':'" + KEY + "'}}");
         writeFrame(
                 frames, 1, "{'command':'kv.set','request_id':'final','payload':{'key':'last','value':'" + end + "'}}");
-        if (!end.equals("no close frame")) {
+        if (end.equals("closing handshake") || end.equals("close frame")) {
             writeFrame(frames, 8, "");
         }
 
@@ -132,7 +132,10 @@ class ForwardingLinkTest {
             port = socket.getLocalPort();
             Eventually.until(() -> isListed(port));
             frames.writeTo(socket.getOutputStream());
-            if (end.equals("closing handshake")) {
+            if (end.equals("half-close")) {
+                socket.shutdownOutput();
+            }
+            if (end.equals("closing handshake") || end.equals("half-close")) {
                 assertThat(socket.getInputStream().readAllBytes())
                         .asString(StandardCharsets.ISO_8859_1)
                         .contains("final");

@@ -7,7 +7,7 @@ import io.netty.channel.socket.DuplexChannel;
  * The closing handshake of one connection (RFC 6455, section 7). Confined to its event loop.
  *
  * <p>A single server has executed a client's commands when it reads the end of the connection. A member may still have to forward
- * them, so it delays its close frame, or lingers without a socket.
+ * them, so it delays its close frame, or lingers after the end of the input. A client that half-closes gets the replies that are due.
  */
 final class ClosingHandshake {
     /** The timeout for the client's close frame. */
@@ -27,13 +27,15 @@ final class ClosingHandshake {
         this.output = output;
     }
 
-    /** Sends a close frame after all earlier output. Does nothing if one was sent already. */
+    /** Sends a close frame after all earlier output. The code ABNORMAL has no frame. Only the first call counts. */
     void start(int closeCode, String reason) {
         if (!started) {
             started = true;
             code = closeCode;
             startNanos = System.nanoTime();
-            output.close(closeCode, reason);
+            if (closeCode != CloseCode.ABNORMAL) {
+                output.close(closeCode, reason);
+            }
         }
     }
 
@@ -51,10 +53,21 @@ final class ClosingHandshake {
         clientClosed = true;
     }
 
-    /** The socket is closed, and commands still have to be forwarded. */
+    /** The client has closed its side of the socket, or all of it. */
+    void inputEnded() {
+        if (finished) {
+            abort();
+        } else {
+            linger();
+        }
+    }
+
+    /** No more input arrives. Commands may still have to be forwarded, and replies to be sent. */
     void linger() {
-        lingering = true;
-        startNanos = System.nanoTime();
+        if (!lingering) {
+            lingering = true;
+            startNanos = System.nanoTime();
+        }
     }
 
     boolean isLingering() {
@@ -70,9 +83,9 @@ final class ClosingHandshake {
         return code;
     }
 
-    /** Closes the connection when both sides have sent their close frame and all output is sent. */
+    /** Closes the connection when neither side has more to send, and all output is sent. */
     void finish() {
-        if (started && clientClosed && !finished && output.isEmpty()) {
+        if (started && (clientClosed || lingering) && !finished && output.isEmpty()) {
             finished = true;
             output.whenSent(this::endOutput);
         }
@@ -83,7 +96,7 @@ final class ClosingHandshake {
      * get lost. Then the client closes the connection, or the timeout does.
      */
     private void endOutput() {
-        if (context.channel() instanceof DuplexChannel duplex && duplex.isActive()) {
+        if (!lingering && context.channel() instanceof DuplexChannel duplex && duplex.isActive()) {
             var _ = duplex.shutdownOutput();
         } else {
             abort();

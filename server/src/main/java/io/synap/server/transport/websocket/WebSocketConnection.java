@@ -195,8 +195,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     @Override
     protected void inputEnded() {
+        closing.inputEnded();
         endTurn();
-        var _ = context.close();
     }
 
     @Override
@@ -317,7 +317,11 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     void endTurn() {
         answerCloseFrame();
         if (closing.isLingering() && (!mustLinger() || closing.isOverdue(System.nanoTime()))) {
-            release();
+            if (context.channel().isActive()) {
+                close(closing.code(), "");
+            } else {
+                release();
+            }
         }
         if (disconnected) {
             return;

@@ -1,9 +1,11 @@
 package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,6 +143,26 @@ class CommittedRepliesTest {
                 check("a message", reader.readText());
                 check("an answer", writer.readText());
             }
+        }
+    }
+
+    @Test
+    void aHalfCloseEndsWaitsAtOnceAndTheConnectionAfterTheCommit() throws IOException {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            client.command("list.blpop", "{'keys':['l'],'wait_ms':600000}");
+            server.awaitWaiters(1);
+            server.majority().hold();
+            try {
+                client.command("kv.set", "{'key':'key','value':'new'}");
+                assertThat(isSilent(client)).isTrue();
+                client.finish();
+                server.awaitWaiters(0);
+            } finally {
+                server.majority().release();
+            }
+
+            assertThat(client.readText()).startsWith("{'success':true,'request_id':'kv.set'");
+            assertThatThrownBy(client::readFrame).isInstanceOf(EOFException.class);
         }
     }
 

@@ -4,7 +4,6 @@ import static io.synap.server.transport.http.RawWebSocketClient.FIN;
 import static io.synap.server.transport.http.RawWebSocketClient.PONG;
 import static io.synap.server.transport.http.RawWebSocketClient.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.engine.StorageEngine;
 import io.synap.replication.NodePersistence;
@@ -13,7 +12,6 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.transport.websocket.WebSocketSettings;
@@ -56,7 +54,6 @@ final class WebSocketCommandsTest {
     /** The end of the input often arrives in the same read as the command. */
     @Test
     void aCommandBeforeAHalfCloseIsAnswered() throws IOException {
-        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority the connection ends before the commit");
         try (HttpServerFixture server = new HttpServerFixture(USUAL)) {
             for (int i = 1; i <= 50; i++) {
                 try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
