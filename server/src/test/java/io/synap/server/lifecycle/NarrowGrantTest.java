@@ -93,11 +93,11 @@ final class NarrowGrantTest {
     void subscriptionUnderAGrantThatIsWithdrawnBeforeTheNextCheckIsReported() {
         AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
         ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
-        connection.noteSubscription();
+        connection.noteSubscriptionOrWait();
         assertThat(connection.hasChanged()).isFalse();
 
         rights.set(EffectivePermissions.ALL);
-        connection.noteSubscription();
+        connection.noteSubscriptionOrWait();
         rights.set(EffectivePermissions.NONE);
 
         assertThat(connection.hasChanged()).isTrue();

@@ -55,7 +55,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
         ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(request.commandName()), credit(call.arguments()));
         SubscriptionHandle subscription = source.open(call, outlet);
-        client().noteSubscription();
+        client().noteSubscriptionOrWait();
         outlet.opened(subscription);
         sinks.put(name, outlet);
         request.subscribed(outlet);
@@ -73,7 +73,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
     public void reserve(String name, String command, SubscriptionHandle placeholder) {
         ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(command), ConnectionSubscriptionSink.UNBOUNDED);
-        client().noteSubscription();
+        client().noteSubscriptionOrWait();
         outlet.opened(placeholder);
         sinks.put(name, outlet);
     }

@@ -69,7 +69,7 @@ public final class ConnectionAuthState {
      * A subscription opens, or a command starts to wait. If the permissions differ from the last check, {@link #hasChanged} reports
      * that even after they have returned.
      */
-    public void noteSubscription() {
+    public void noteSubscriptionOrWait() {
         hasStaleSubscriptions |= !identity.rights().equals(seen);
     }
 

@@ -123,7 +123,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 call.allowed().requirePattern(name);
             }
         }
-        call.connection().client().who().noteSubscription();
+        call.connection().client().who().noteSubscriptionOrWait();
         int before = own.size();
         try {
             for (int i = 1; i < call.count(); i++) {

@@ -240,7 +240,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     /** The reply waits for a message or an event, which must not go to a client that may be gone. */
     void awaitsOthers() {
         awaitsOthers = true;
-        client.noteSubscription();
+        client.noteSubscriptionOrWait();
         if (inputEnded) {
             close();
         }

@@ -163,7 +163,7 @@ public final class RespBlockReasons {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
-        connection.client().who().noteSubscription();
+        connection.client().who().noteSubscriptionOrWait();
         suspension = started;
         add(SUSPENDED);
         return started;

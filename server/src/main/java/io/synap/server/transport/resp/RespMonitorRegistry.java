@@ -32,7 +32,7 @@ public final class RespMonitorRegistry {
 
     /** The handler of MONITOR. It shows all names and values, so the client must be allowed to read everything. */
     public void begin(RespCommandContext call) {
-        call.caller().client().who().noteSubscription();
+        call.caller().client().who().noteSubscriptionOrWait();
         RespConnection connection = call.connection();
         if (call.isAtomic()) {
             throw RespCommandContext.error("MONITOR isn't allowed for DENY BLOCKING client");

@@ -70,7 +70,7 @@ public final class SseRoutes implements SubscriptionTransport {
             SseStream stream = new SseStream(streams, exchange);
             SubscriptionHandle subscription =
                     path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
-            exchange.who().noteSubscription();
+            exchange.who().noteSubscriptionOrWait();
             exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)
                     .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
             stream.keepHookSession();

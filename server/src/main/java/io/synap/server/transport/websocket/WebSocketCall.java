@@ -93,7 +93,7 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     @Override
     protected void awaitsData() {
         waitsLocally = true;
-        who().noteSubscription();
+        who().noteSubscriptionOrWait();
         connection.commands().deferred().awaitsData(this);
     }
 

@@ -118,7 +118,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
                 ConnectionCommandCall.kindOf(path.command()),
                 SubscriptionRegistry.credit(query));
         SubscriptionHandle subscription = path.source().open(this, own);
-        who().noteSubscription();
+        who().noteSubscriptionOrWait();
         own.opened(subscription);
         outlet = own;
         if (onLeader != null
