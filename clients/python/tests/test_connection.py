@@ -203,6 +203,20 @@ class SubscriptionTest(ClientTest):
             self.assertLessEqual(len(events._events), 8)
             self.assertEqual(take(events, Event).data, number)
 
+    def test_subscription_that_was_open_continues_after_limit_reached(self) -> None:
+        self.proxy.renamed_error = (b"ROOM_NOT_FOUND", b"LIMIT_REACHED")
+        with self.fails(RejectedError, "LIMIT_REACHED"):
+            self.distant.rooms.follow(self.name)
+        self.client.rooms.create(self.name)
+        events = self.distant.rooms.follow(self.name)
+        with self.assertLogs("synap", "WARNING") as logs:
+            self.client.rooms.delete(self.name)
+            until(lambda: events._failures >= 3 or events._ended)
+        self.assertEqual(len(logs.output), 1)
+        self.client.rooms.create(self.name)
+        self.client.rooms.publish(self.name, "again")
+        self.assertEqual(next(each for each in events if isinstance(each, Event)).data, "again")
+
     def test_cursor_is_that_of_the_last_event_taken(self) -> None:
         self.client.rooms.create(self.name)
         self.client.rooms.publish_all(self.name, map(NewEvent, "abc"))

@@ -268,3 +268,29 @@ test('a write follows only the redirects that keep its method', async () => {
   expect(await synap.http('POST', '/307/other')).toBe('POST undefined');
   expect(await synap.http('GET', '/302/other')).toBe('GET undefined');
 });
+
+test('a write keeps its method in a browser, which hides redirects', async () => {
+  const { fetch } = globalThis;
+  const browser = vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+    const response = await fetch(url, init);
+    const hidden = init?.redirect === 'manual' && response.headers.has('location');
+    return hidden ? Object.defineProperties(response, { type: { value: 'opaqueredirect' } }) : response;
+  });
+  onTestFinished(() => browser.mockRestore());
+  const url = await serve(({ method, url = '' }, response) => {
+    const [, first, second] = url.split('/');
+    if (first?.startsWith('login') || (second === 'own' && method !== 'POST')) response.end('a page');
+    else response.writeHead(Number(first), { location: second === 'own' ? url : `/${second}?next=${url}` }).end();
+  });
+  const moved = await serve((request, response) => {
+    if (request.url?.startsWith('/moved/')) response.end(`${request.method} ${request.headers.authorization}`);
+    else response.writeHead(Number(request.url?.slice(1, 4)), { location: `/moved${request.url}` }).end();
+  });
+  for (const route of ['/301/kv', '/302/kv?a=1', '/307/kv', '/308/kv']) {
+    expect(await client({ url: moved, token: 'key' }).http('POST', route, { body: 1 })).toBe('POST Bearer key');
+  }
+  for (const route of ['/302/login', '/303/own']) {
+    const error = await failure(client({ url }).http('POST', route, { body: 1 }));
+    expect(error).toMatchObject({ code: 'HTTP_ERROR', outcomeUnknown: true });
+  }
+});

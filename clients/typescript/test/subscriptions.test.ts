@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Member, SynapError } from '../src/index.js';
 import { client, failure, gate, name, proxied, range } from './support.js';
 
@@ -117,6 +117,38 @@ test('credit and the end of a subscription are sent again if the server is busy'
   await expect.poll(() => seen).toEqual(range(3));
   subscription.close();
   await expect.poll(() => synap.command('subscription.list')).toMatchObject({ subscriptions: [] });
+});
+
+test('a subscription that was open continues after LIMIT_REACHED, with one warning', async () => {
+  let refusals = 1;
+  let end = () => {};
+  const refusal = { code: 'LIMIT_REACHED', error: 'the heap is full' };
+  class Full extends WebSocket {
+    override send(text: string): void {
+      if (!text.includes('"stream.subscribe"')) return super.send(text);
+      const { request_id, payload } = JSON.parse(text) as { request_id: string; payload: { subscription: string } };
+      const emit = (fields: object) =>
+        this.dispatchEvent(new MessageEvent('message', { data: JSON.stringify({ ...fields, ...refusal }) }));
+      if (refusals-- > 0) return void setTimeout(() => emit({ request_id, success: false }));
+      end = () => emit({ subscription: payload.subscription, type: 'end' });
+      super.send(text);
+    }
+  }
+  const [synap, room] = [client({ WebSocket: Full }), name()];
+  expect((await failure(synap.rooms.follow(room, () => {}).ready)).code).toBe('LIMIT_REACHED');
+  const seen: unknown[] = [];
+  const onError = ({ code }: SynapError) => seen.push(code);
+  await synap.rooms.follow(room, ({ data }) => seen.push(data), { create: true, onError }).ready;
+  await synap.rooms.publish(room, { data: 'before' });
+  await expect.poll(() => seen).toEqual(['before']);
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => void warn.mockReset());
+  refusals = 2;
+  end();
+  await synap.rooms.publish(room, { data: 'after' });
+  await expect.poll(() => seen.length).toBe(2);
+  expect(seen).toEqual(['before', 'after']);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('the heap is full')]]);
 });
 
 test('a subscription ends with its room, its handler or its signal', async () => {

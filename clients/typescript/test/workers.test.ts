@@ -1,5 +1,5 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { type LeaseOptions, PermanentFailure, type Synap, type SynapError, type WorkHandler } from '../src/index.js';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { type Delivery, type LeaseOptions, PermanentFailure, type Synap, type SynapError, type WorkHandler } from '../src/index.js';
 import { client, gate, limitedKey, name, proxied, range } from './support.js';
 
 const SETTINGS = { maxDeliveries: 2, backoffMinMs: 1, backoffMaxMs: 1 };
@@ -97,7 +97,7 @@ describe.each(['queue', 'group'] as const)('a worker of a %s', (kind) => {
 
   test('retries the work of a hung handler, also with one place', async () => {
     const synap = client();
-    // After a stall of 400 ms the lease expires, and the nack of the hung handler fails the second delivery.
+    // A stall of 400 ms lets a lease expire, which counts as a failed delivery.
     const source = await SOURCES[kind](synap, 1, { ...SETTINGS, maxDeliveries: 1_000 });
     const [signals, errors] = [[] as AbortSignal[], [] as string[]];
     const handler = (_: number, signal: AbortSignal) => signals.push(signal) === 1 && gate().opened;
@@ -134,6 +134,23 @@ test('a worker extends the lease of a running handler', async () => {
   await expect.poll(() => operations.filter((each) => each === 'extended').length).toBeGreaterThan(1);
   slow.open();
   await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ acked: 1 });
+});
+
+test('the failure of a handler that has lost its lease does not fail the next delivery', async () => {
+  const [synap, queue] = [client(), name()];
+  await synap.queues.create(queue, SETTINGS);
+  await synap.queues.publish(queue, 'slow');
+  const counts: number[] = [];
+  const handler = async (delivery: Delivery) => {
+    if (counts.push(delivery.deliveryCount) > 1) return;
+    // The server counts this as it counts an expired lease.
+    await synap.command('queue.nack', { queue, receipts: [delivery.receipt] });
+    await vi.waitUntil(async () => (await synap.queues.stats(queue)).inFlight === 1, 60_000);
+    throw new Error('late');
+  };
+  synap.queues.worker(queue, handler, { onError: () => {} });
+  await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ depth: 0 });
+  expect(counts).toEqual([1, 2]);
 });
 
 test.each(['runs', 'has succeeded'])('an id is handled again for another message, if its handler %s', async (state) => {

@@ -32,7 +32,7 @@ final class ClientSubscriptionRegistryTest {
             Command.repeatable("stream.subscribe"), Arguments.none().text("room", "r"), 10);
 
     /** Records the calls. */
-    private static class Heard implements Feed.Listener {
+    static class Heard implements Feed.Listener {
         final BlockingQueue<String> words = new LinkedBlockingQueue<>(100_000);
 
         @Override

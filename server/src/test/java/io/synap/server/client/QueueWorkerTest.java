@@ -215,6 +215,25 @@ final class QueueWorkerTest {
     }
 
     @Test
+    void theFailureOfAHandlerThatHasLostItsLeaseDoesNotFailTheNextDelivery() {
+        queues.create("late", IMPATIENT.maxDeliveries(2));
+        queues.publish("late", "x");
+        Queue<Integer> deliveries = new ConcurrentLinkedQueue<>();
+        try (Worker _ = worker("late").prefetch(2).handle(each -> {
+            deliveries.add(each.deliveryCount());
+            if (each.deliveryCount() == 1) {
+                // The server counts this as it counts an expired lease.
+                queues.nack(each, Nack.now());
+                until(() -> queues.stats("late").inFlight() == 1);
+                throw new IllegalStateException("late");
+            }
+        })) {
+            awaitDone("late");
+        }
+        assertThat(deliveries).containsExactly(1, 2);
+    }
+
+    @Test
     void noMoreThanThePrefetchIsLeasedAndNoMoreThanTheConcurrencyIsHandled() {
         queues.create("bounded");
         queues.publishAll("bounded", Collections.nCopies(100, "x"));

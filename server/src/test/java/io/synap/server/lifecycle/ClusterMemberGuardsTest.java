@@ -6,6 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.live.Live;
+import io.synap.client.live.LiveItems;
+import io.synap.client.pubsub.BlockingPubSub;
+import io.synap.client.pubsub.PubSubItem;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.limit.FakeHeap;
@@ -13,6 +19,8 @@ import io.synap.server.process.RespClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -70,6 +78,34 @@ class ClusterMemberGuardsTest {
         InProcessCluster.succeeded(again.ask("stream.subscribe", "{'room':'watched','presence':true}"));
         cluster.socketAfter(cluster.leader(), "/ws", "presence.join", "{'room':'watched','member':'later'}");
         assertNext(again, "join", "later");
+    }
+
+    @Test
+    void theJavaClientResubscribesWhenTheLeaderHasHeapAgain() throws Exception {
+        String member = cluster.followers().getFirst();
+        ClientOptions options = new ClientOptions()
+                .endpoint("127.0.0.1:" + cluster.member(member).httpPort())
+                .key(InProcessCluster.KEY);
+        try (SynapClient client = SynapClient.connect(options);
+                LiveItems<PubSubItem<String>> items = Live.items(client.pubsub().subscribe("peak"))) {
+            BlockingPubSub<String> pubsub = client.pubsub().blocking();
+            Eventually.until(() -> pubsub.subscribers("peak") == 1);
+            JsonWebSocketClient witness = cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'topics':['peak']}");
+            try (FakeHeap heap = new FakeHeap()) {
+                heap.collected(70, 0);
+                cluster.transferTo(cluster.followers().getLast());
+                JsonNode event = witness.next();
+                assertThat(event.has("code") ? event : witness.next()).asString().contains("LIMIT_REACHED");
+            }
+
+            List<PubSubItem<String>> seen = new ArrayList<>();
+            Eventually.until(() -> {
+                var _ = pubsub.publish("peak", "again");
+                items.poll(Duration.ofMillis(100)).ifPresent(seen::add);
+                return seen.stream().anyMatch(PubSubItem.Message.class::isInstance);
+            });
+            assertThat(seen.getFirst()).isInstanceOf(PubSubItem.Reconnected.class);
+        }
     }
 
     @Test
