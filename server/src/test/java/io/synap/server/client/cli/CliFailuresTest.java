@@ -64,6 +64,19 @@ class CliFailuresTest {
         return server;
     }
 
+    /** A file in /sys reports a larger size than it has. */
+    @Test
+    void sendKeepsTheLastLinesOfAnInputThatEndsBeforeItsSize() {
+        InputStream input = new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)) {
+            @Override
+            public synchronized int available() {
+                return 4096 - pos;
+            }
+        };
+
+        assertThat(shell.run("logs send " + project, input)).endsWith("2 accepted\n");
+    }
+
     @Test
     void sendRepeatsABatchWhoseReplyIsLost() {
         assertThat(shell.run("logs send " + project, linesWithLostReply()))
