@@ -95,7 +95,9 @@ class ClusterMemberGuardsTest {
                 heap.collected(70, 0);
                 cluster.transferTo(cluster.followers().getLast());
                 JsonNode event = witness.next();
-                assertThat(event.has("code") ? event : witness.next()).asString().contains("LIMIT_REACHED");
+                assertThat(event.has("code") ? event : witness.next())
+                        .asString()
+                        .contains("LIMIT_REACHED");
             }
 
             List<PubSubItem<String>> seen = new ArrayList<>();
