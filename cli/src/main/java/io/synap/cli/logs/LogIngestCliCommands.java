@@ -134,6 +134,9 @@ final class LogIngestCliCommands {
                     chars = 0;
                 }
             }
+            if (!lines.isEmpty()) {
+                sender.send(lines);
+            }
         }
         Map<String, Long> totals = sender.totals();
         CliResultBuilder result = new CliResultBuilder();
