@@ -17,6 +17,7 @@ export interface LeaseOptions extends WorkerOptions {
 interface Leased {
   id: string;
   receipt: string;
+  deliveryCount: number;
 }
 
 interface Job<D> {
@@ -166,15 +167,16 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
   }
 
   async #process(job: Job<D>): Promise<void> {
-    const { id } = job.latest;
-    const identity = this.identityOf(job.latest);
+    const handled = job.latest;
+    const { id } = handled;
+    const identity = this.identityOf(handled);
     job.started = true;
     const [verb, args] = this.#unacknowledged.delete(identity) ? ['ack'] : await this.#handle(job);
     if (this.#jobs.get(id) !== job) return;
     job.settling = true;
     let settled: D;
     try {
-      settled = await this.#settleLatest(job, verb, args);
+      settled = await this.#settleLatest(job, handled, verb, args);
     } catch (error) {
       settled = job.latest;
       if (verb === 'ack') this.#remember(identity);
@@ -182,13 +184,15 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     }
     if (this.#jobs.get(id) !== job) return;
     this.#jobs.delete(id);
-    // The next attempt after a nack can arrive before the answer.
-    if (job.latest !== settled && !this.closing.aborted) this.accept(job.latest);
+    // The next attempt after a nack can arrive before the answer. A closing worker releases it.
+    if (job.latest !== settled) this.accept(job.latest);
   }
 
-  async #settleLatest(job: Job<D>, verb: string, args?: object): Promise<D> {
+  async #settleLatest(job: Job<D>, handled: D, verb: string, args?: object): Promise<D> {
     for (;;) {
       const { latest } = job;
+      // The server has counted the expired lease as the failure, so the later delivery gets its own attempt.
+      if (verb === 'nack' && latest.deliveryCount > handled.deliveryCount) return handled;
       const refusal = (await this.settle(verb, [latest.receipt], args)).get(latest.receipt);
       if (!refusal) return latest;
       if (latest === job.latest) throw refusal;

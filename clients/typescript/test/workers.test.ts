@@ -1,5 +1,12 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { type Delivery, type LeaseOptions, PermanentFailure, type Synap, type SynapError, type WorkHandler } from '../src/index.js';
+import {
+  type Delivery,
+  type LeaseOptions,
+  PermanentFailure,
+  type Synap,
+  type SynapError,
+  type WorkHandler,
+} from '../src/index.js';
 import { client, gate, limitedKey, name, proxied, range } from './support.js';
 
 const SETTINGS = { maxDeliveries: 2, backoffMinMs: 1, backoffMaxMs: 1 };

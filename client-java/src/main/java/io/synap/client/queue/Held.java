@@ -24,6 +24,8 @@ final class Held<T> {
     long startedNanos;
     /** The lease has ended. A running handler continues, but the server may deliver the message to other consumers. */
     boolean lost;
+    /** The server has counted the handler's delivery as failed, and the receipt is that of a later attempt. */
+    boolean isFailureCounted;
 
     Held(Delivery<T> delivery, long leaseEndsNanos) {
         this.delivery = delivery;

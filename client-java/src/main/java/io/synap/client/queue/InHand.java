@@ -61,6 +61,7 @@ final class InHand<T> {
             boolean hangs = known.state == Held.State.RUNNING && System.nanoTime() - known.startedNanos > leaseMaxNanos;
             if (isSame(known.delivery, delivery) && known.state != Held.State.WAITING && !hangs) {
                 renew(known, delivery.receipt(), leaseEndsNanos);
+                known.isFailureCounted = delivery.deliveryCount() > known.delivery.deliveryCount();
                 return new Arrival.AtWork<>();
             }
             known.state = Held.State.OVER;
@@ -199,6 +200,10 @@ final class InHand<T> {
 
     synchronized String receipt(Held<T> item) {
         return item.receipt;
+    }
+
+    synchronized boolean isFailureCounted(Held<T> item) {
+        return item.isFailureCounted;
     }
 
     synchronized boolean isOver(Held<T> item) {

@@ -169,10 +169,19 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
                 || (reason instanceof SynapClientException known && known.is(ClientFault.CODEC_FAILED))
                 || isPermanentFailure(reason);
         Arguments more = Arguments.none();
-        failures.add(
-                hopeless
-                        ? new Failure<>(left, REJECT, more.text("error", Utf8Text.wellFormed(cut)))
-                        : new Failure<>(left, NACK, policy.retry.because(cut).writeTo(more)));
+        if (hopeless) {
+            failures.add(new Failure<>(left, REJECT, more.text("error", Utf8Text.wellFormed(cut))));
+            return;
+        }
+        List<Held<T>> counted = new ArrayList<>();
+        List<Held<T>> uncounted = new ArrayList<>();
+        left.forEach(each -> (heldMessages.isFailureCounted(each) ? counted : uncounted).add(each));
+        // A nack would fail a delivery that no handler has received.
+        unused(counted);
+        if (!uncounted.isEmpty()) {
+            failures.add(
+                    new Failure<>(uncounted, NACK, policy.retry.because(cut).writeTo(more)));
+        }
     }
 
     /** Asks the application's predicate. If it throws an exception, the message is nacked. */
