@@ -42,7 +42,7 @@ export async function request<T>(
       const prepared = prepare(server + target, init);
       let sent = !signal.aborted;
       try {
-        const response = await (writes ? fetchWrite(prepared, init) : fetch(prepared, { signal }));
+        const response = await (writes ? fetchWrite(prepared, init, target) : fetch(prepared, { signal }));
         if (response.status >= 400) throw await problemOf(response, writes);
         return await read(response);
       } catch (error) {
@@ -65,23 +65,28 @@ export async function request<T>(
 
 const REDIRECTS_MAX = 20;
 
-/** Follows only redirects that keep the method. `fetch` would turn a POST into a GET, whose success is not the write's. */
-async function fetchWrite(first: Request, init: RequestInit): Promise<Response> {
+/** Follows a redirect only with the same method. `fetch` would turn a POST into a GET, whose success is not the write's. */
+async function fetchWrite(first: Request, init: RequestInit, target: string): Promise<Response> {
   const headers = new Headers(init.headers);
   let { url } = first;
   for (let count = 0; ; count++) {
     const response = await fetch(url, { ...init, headers, redirect: 'manual' });
-    // A browser hides the status and the target of a redirect.
-    if (response.type === 'opaqueredirect') return fetch(url, init);
     const { status } = response;
-    if (![301, 302, 303, 307, 308].includes(status)) return response;
+    const hidden = response.type === 'opaqueredirect';
+    if (!hidden && ![301, 302, 303, 307, 308].includes(status)) return response;
     await response.body?.cancel();
-    const location = response.headers.get('location');
+    // A browser hides the status and the location. HEAD finds the location, which must be the same route elsewhere.
+    const location = hidden
+      ? (await fetch(url, { ...init, headers, method: 'HEAD', body: null })).url
+      : response.headers.get('location');
     const next = new URL(location ?? '', url);
-    const keepsMethod = status >= 307 || (status !== 303 && init.method !== 'POST');
-    if (!location || !keepsMethod || !/^https?:$/.test(next.protocol) || count === REDIRECTS_MAX) {
-      const message = `a ${init.method} cannot follow the redirect ${status} to ${next.origin}${next.pathname}`;
-      throw new SynapError('HTTP_ERROR', message, { status, outcomeUnknown: status === 303 });
+    const canFollow = hidden
+      ? next.href !== url && next.pathname.endsWith(new URL(target, url).pathname)
+      : status >= 307 || (status !== 303 && init.method !== 'POST');
+    if (!location || !canFollow || !/^https?:$/.test(next.protocol) || count === REDIRECTS_MAX) {
+      const redirect = hidden ? 'a redirect' : `the redirect ${status}`;
+      const message = `a ${init.method} cannot follow ${redirect} to ${next.origin}${next.pathname}`;
+      throw new SynapError('HTTP_ERROR', message, { status, outcomeUnknown: hidden || status === 303 });
     }
     if (next.origin !== new URL(url).origin) {
       for (const name of ['authorization', 'proxy-authorization', 'cookie']) headers.delete(name);
