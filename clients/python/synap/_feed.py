@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
-from ._calls import Call
+from ._calls import Call, log
 from ._options import Options, pause
 from ._values import Fields, arguments
 from ._websocket import WebSocket
@@ -65,6 +65,8 @@ class Feed(ABC, Generic[T]):
         self._events: deque[Fields] = deque()
         self._name = ""
         self._is_open = self._ended = False
+        self._is_limited = False
+        """Whether a limit of the server has ended or refused it since it was last open."""
         self._credit = self._failures = 0
         self._after_cursor = 0
         """Changes since the last cursor. Only the last change of an operation has one."""
@@ -138,7 +140,10 @@ class Feed(ABC, Generic[T]):
         elif call.error:
             self._refused(call.error)
         else:
-            self._is_open, self._failures = True, 0
+            # The same limit can end it again at once, so only an event resets the backoff then.
+            if not self._is_limited:
+                self._failures = 0
+            self._is_open, self._is_limited = True, False
             self._note_position(call.result)
             self._opening = self._opening or call
             self._add_credit()
@@ -181,6 +186,7 @@ class Feed(ABC, Generic[T]):
             self._is_open = False
             self._refused(server_error(event["code"], event["error"]))
             return
+        self._failures = 0
         if event["type"] not in ("gap", "presence", "deleted"):
             self._credit -= len(event["messages"]) if event["type"] == "messages" else 1
         if event["type"] == "change" and not event.get("cursor"):
@@ -194,7 +200,11 @@ class Feed(ABC, Generic[T]):
         self._notify()
 
     def _refused(self, error: SynapError) -> None:
-        if self._opening and isinstance(error, UnavailableError | IndeterminateError):
+        is_limit = error.code == "LIMIT_REACHED"
+        if self._opening and (is_limit or isinstance(error, UnavailableError | IndeterminateError)):
+            if is_limit and not self._is_limited:
+                log.warning("retrying %s: %s", self._command, error)
+                self._is_limited = True
             self._open(pause(self._failures, self._link.options.backoff))
             self._failures += 1
         else:

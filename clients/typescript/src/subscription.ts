@@ -97,6 +97,8 @@ export class Live implements Subscription {
   #skip = 0;
   #isOpen = false;
   #wasOpen = false;
+  /** Whether a limit of the server has ended or refused it since it was last open. */
+  #isLimited = false;
   #awaited = false;
   #running = false;
   #paused = false;
@@ -205,6 +207,7 @@ export class Live implements Subscription {
   #answered(answer: Answer): void {
     if (!answer.success) return this.#ended(errorOf(answer));
     this.#isOpen = true;
+    this.#isLimited = false;
     warnOfIgnored(this.#command, answer);
     const opened = answer.payload as Opened & Record<string, unknown>;
     const positions = opened.partitions ?? [opened];
@@ -234,7 +237,10 @@ export class Live implements Subscription {
 
   #ended(error: SynapError): void {
     this.detach();
-    if (error.retryIsSafe || error.code === 'LEADER_LOST') {
+    const limited = this.#wasOpen && error.code === 'LIMIT_REACHED';
+    if (limited && !this.#isLimited) console.warn(`synap-client: retrying ${this.#command}: ${error.message}`);
+    this.#isLimited ||= limited;
+    if (limited || error.retryIsSafe || error.code === 'LEADER_LOST') {
       this.#retry = setTimeout(() => this.open(), backoff(this.#link.settings, this.#failures++));
     } else {
       this.#registry.all.delete(this);

@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  * One subscription. Thread-safe.
  *
  * <p>It waits for a connection, is opened, and waits again when the connection is lost. If the server had accepted it
- * before and now returns a temporary error, it is retried. A permanent error ends it, for example an expired cursor or
- * a deleted room.
+ * before and now returns a temporary error or LIMIT_REACHED, it is retried. A permanent error ends it, for example an
+ * expired cursor or a deleted room.
  */
 final class ResumableSubscription implements Feed {
+    private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
     private static final Command CREDIT = Command.once("subscription.credit");
     private static final Command CLOSE = Command.once("subscription.close");
     private static final long RETRY_NANOS_MIN = 50_000_000;
@@ -52,6 +53,9 @@ final class ResumableSubscription implements Feed {
     private String name = "";
     private final SubscriptionResumePosition position;
     private boolean openedBefore;
+    /** Whether a limit of the server has ended or refused it since it was last open. */
+    private boolean isLimited;
+
     private long retryNanos = RETRY_NANOS_MIN;
     private long dueNanos;
     /** Credit that the server does not know of yet, while another message with credit is being sent. */
@@ -129,7 +133,9 @@ final class ResumableSubscription implements Feed {
             if (wanted) {
                 state = State.OPEN;
                 openedBefore = true;
-                retryNanos = RETRY_NANOS_MIN;
+                // The same limit can end it again at once, so only an event resets the backoff then.
+                retryNanos = isLimited ? retryNanos : RETRY_NANOS_MIN;
+                isLimited = false;
                 position.opened(description);
             }
         }
@@ -166,6 +172,7 @@ final class ResumableSubscription implements Feed {
             feeds.forget(as);
             feeds.reopen(this);
         } else if (again) {
+            warnOfLimit(reason);
             reopen(where, as);
         } else {
             end(Optional.of(reason));
@@ -179,7 +186,20 @@ final class ResumableSubscription implements Feed {
     }
 
     private static boolean isTransient(SynapClientException reason) {
-        return reason.kind() == ErrorCode.Kind.UNAVAILABLE || reason.kind() == ErrorCode.Kind.INDETERMINATE;
+        return reason.kind() == ErrorCode.Kind.UNAVAILABLE
+                || reason.kind() == ErrorCode.Kind.INDETERMINATE
+                || reason.is(ErrorCode.LIMIT_REACHED);
+    }
+
+    /** A limit can last until an operator acts, so each interruption by one is logged. */
+    private void warnOfLimit(SynapClientException reason) {
+        synchronized (this) {
+            if (isLimited || !reason.is(ErrorCode.LIMIT_REACHED)) {
+                return;
+            }
+            isLimited = true;
+        }
+        LOG.log(System.Logger.Level.WARNING, "retrying a subscription ({0}): {1}", command.name(), reason.detail());
     }
 
     /** Opens it again on the same connection, after a pause. */
@@ -230,24 +250,27 @@ final class ResumableSubscription implements Feed {
     void event(WireEvent event) {
         WebSocketClientConnection where;
         boolean isNew;
+        boolean isEnd = event.type().equals("end");
         synchronized (this) {
             where = on;
             if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
                 return;
             }
             isNew = position.passed(event);
+            retryNanos = isEnd ? retryNanos : RETRY_NANOS_MIN;
         }
         if (!isNew) {
             credit(1);
             return;
         }
-        if (!event.type().equals("end")) {
+        if (!isEnd) {
             told.event(event);
             return;
         }
         SynapClientException reason = SynapClientException.ofServer(
                 event.get("code").text(), event.get("error").text());
         if (isTransient(reason)) {
+            warnOfLimit(reason);
             reopen(where, event.subscription());
         } else {
             end(Optional.of(reason));
