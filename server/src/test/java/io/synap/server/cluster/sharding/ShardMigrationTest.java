@@ -126,6 +126,25 @@ class ShardMigrationTest {
         }
     }
 
+    @Test
+    void transactionRemovesNothingIfTheRoomOfItsEventIsInAnotherGroup() throws IOException {
+        try (RespClient client = groups.connect(1)) {
+            client.call("RPUSH", "{stays}pending", "job");
+            client.call("MULTI");
+            client.call("LPOP", "{stays}pending");
+            client.call("SPUBLISH", "{tx}room", "event", "job");
+            groups.move("{tx}", 2);
+            Object refusal = client.call("EXEC");
+
+            assertThat(client.call("LPOP", "{stays}pending")).isEqualTo("job");
+            assertThat(refusal).asString().contains("CROSSSLOT");
+            assertThat(client.call("SPUBLISH", "{tx}room", "event", "job"))
+                    .isEqualTo(new RespClient.ErrorReply(moved("{tx}room", 2)));
+        } finally {
+            groups.move("{tx}", 1);
+        }
+    }
+
     /** The replies of the last command, as Redis Cluster has them. A and B stand for keys of two slots in one group. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """

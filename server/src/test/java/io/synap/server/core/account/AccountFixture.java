@@ -99,7 +99,7 @@ public final class AccountFixture implements AutoCloseable {
         return await(accounts.login(user, password, HOME));
     }
 
-    static PermissionGrant grant(String resource, String... actions) {
+    public static PermissionGrant grant(String resource, String... actions) {
         return PermissionGrant.of(resource, List.of(actions));
     }
 

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The write flag, the permissions and the key positions of each Redis command agree with what its handler does to the shards. */
 @Timeout(60)
@@ -176,6 +178,25 @@ final class CommandAccessTest {
                 }
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"stream:k:*, pubsub:*", "stream:*, pubsub:k:*"})
+    void transactionRemovesNothingIfItsEventLacksAPermission(String rooms, String channels) throws IOException {
+        var grants = Stream.of("kv:*", rooms, channels)
+                .map(names -> AccountFixture.grant(names, "read", "write"))
+                .toList();
+        RawRespConnection narrow = connect(ACCOUNTS.key(grants, 0));
+        admin.call("DEL", "k:pending");
+        admin.call("RPUSH", "k:pending", "job");
+        narrow.call("MULTI");
+        assertThat(narrow.call("LPOP", "k:pending")).isEqualTo("+QUEUED\r\n");
+        assertThat(narrow.call("SPUBLISH", "k:room", "event", "job")).isEqualTo("+QUEUED\r\n");
+        String refusal = narrow.call("SPUBLISH", "foreign", "event", "job");
+        narrow.call("EXEC");
+
+        assertThat(admin.call("LLEN", "k:pending")).isEqualTo(":1\r\n");
+        assertThat(refusal).startsWith("-NOPERM");
     }
 
     /** Their arguments are the subcommands that HELP lists, and up to three numbers. */
