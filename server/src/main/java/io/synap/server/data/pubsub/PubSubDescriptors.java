@@ -115,7 +115,7 @@ public final class PubSubDescriptors {
 
     /** {@code SPUBLISH room event data} of the compatible API. The catalogue lists only the form of Redis. */
     static final CommandSpec SPUBLISH_EVENT = SPUBLISH.renamed(SPUBLISH.name())
-            .redis("SPUBLISH", 4, KeySpec.NONE, RedisCommandFlag.WRITE, RedisCommandFlag.DENYOOM)
+            .redis("SPUBLISH", 4, KeySpec.ONE, RedisCommandFlag.WRITE, RedisCommandFlag.DENYOOM)
             .freeze();
 
     static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");

@@ -3,6 +3,8 @@ package io.synap.server.transport.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -103,6 +105,10 @@ public final class MultiExecTransaction {
         if (!call.allowed().isAll()) {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
+        if (command.publishes() && command.writes()) {
+            // SPUBLISH to a room needs this beside the permission of its descriptor.
+            call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {
             call.access().admitEntry(size, 0, 0);
@@ -119,7 +125,7 @@ public final class MultiExecTransaction {
                 : 0;
         publishes |= command.publishes();
         long used = call.loop().atomic().shardsOf(spec, arguments);
-        usesAll |= undeclared || (!spec.keys().any() && (used != 0 || command.writes()));
+        usesAll |= undeclared || (used != 0 && !spec.keys().any());
         if (spec.keys().any() && used != 0) {
             firstSlot = shards == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
             shards |= used;
