@@ -105,9 +105,12 @@ public final class MultiExecTransaction {
         if (!call.allowed().isAll()) {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
-        if (command.publishes() && command.writes()) {
-            // SPUBLISH to a room needs this beside the permission of its descriptor.
-            call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        if (command.publishes()) {
+            call.allowed().require(call.argument(1));
+            if (command.writes()) {
+                // SPUBLISH to a room needs this beside the permission of its descriptor.
+                call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+            }
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {

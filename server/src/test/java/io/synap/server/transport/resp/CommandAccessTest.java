@@ -181,8 +181,14 @@ final class CommandAccessTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"stream:k:*, pubsub:*", "stream:*, pubsub:k:*"})
-    void transactionRemovesNothingIfItsEventLacksAPermission(String rooms, String channels) throws IOException {
+    @CsvSource({
+        "stream:k:*, pubsub:*, SPUBLISH foreign event job",
+        "stream:*, pubsub:k:*, SPUBLISH foreign event job",
+        "stream:*, pubsub:k:*, SPUBLISH foreign job",
+        "stream:*, pubsub:k:*, PUBLISH foreign job"
+    })
+    void transactionRemovesNothingIfItsPublishLacksAPermission(String rooms, String channels, String publish)
+            throws IOException {
         var grants = Stream.of("kv:*", rooms, channels)
                 .map(names -> AccountFixture.grant(names, "read", "write"))
                 .toList();
@@ -192,7 +198,7 @@ final class CommandAccessTest {
         narrow.call("MULTI");
         assertThat(narrow.call("LPOP", "k:pending")).isEqualTo("+QUEUED\r\n");
         assertThat(narrow.call("SPUBLISH", "k:room", "event", "job")).isEqualTo("+QUEUED\r\n");
-        String refusal = narrow.call("SPUBLISH", "foreign", "event", "job");
+        String refusal = narrow.call(publish.split(" ", -1));
         narrow.call("EXEC");
 
         assertThat(admin.call("LLEN", "k:pending")).isEqualTo(":1\r\n");
