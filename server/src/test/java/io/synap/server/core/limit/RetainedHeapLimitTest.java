@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
+import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -129,6 +130,33 @@ final class RetainedHeapLimitTest {
                     .contains("heap");
             assertThat(LimitHitCounter.HEAP.count() - before).isEqualTo(19);
             useWhatExists(redis, http);
+        }
+    }
+
+    @Test
+    void aRoomIsNotCopiedOrRestoredIfItsConsumersExceedTheLimit() throws IOException {
+        try (RawRespConnection redis = new RawRespConnection(server.respPort())) {
+            redis.call("XGROUP", "CREATE", "{a}large", "g", "0", "MKSTREAM");
+            redis.call("XGROUP", "CREATE", "{a}small", "g", "0", "MKSTREAM");
+            for (int i = 0; i < 1_000; i++) {
+                redis.call("XGROUP", "CREATECONSUMER", "{a}large", "g", i + "c".repeat(1_000));
+            }
+            String reply = redis.call("DUMP", "{a}large");
+            String dump = reply.substring(reply.indexOf('\n') + 1, reply.length() - 2);
+            heap.collected(59, 0);
+            assertThat(List.of(
+                            redis.call("COPY", "{a}large", "{a}copy"),
+                            redis.call("RESTORE", "{a}restored", "0", dump),
+                            redis.call("RENAME", "{a}large", "{b}large")))
+                    .allSatisfy(refusal -> assertThat(refusal).contains("LIMITREACHED", "heap"));
+            heap.collected(70, 0);
+            assertThat(redis.call("RENAME", "{a}large", "{a}renamed")).startsWith("+OK");
+            assertThat(redis.call("RENAME", "{a}small", "{b}small")).startsWith("+OK");
+            heap.collected(50, 0);
+            assertThat(redis.call("COPY", "{a}renamed", "{a}copy")).startsWith(":1");
+            assertThat(redis.call("RESTORE", "{a}restored", "0", dump)).startsWith("+OK");
+            assertThat(redis.call("DEL", "{a}renamed", "{a}copy", "{a}restored", "{b}small"))
+                    .startsWith(":4");
         }
     }
 

@@ -8,6 +8,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -19,6 +20,7 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
+import io.synap.server.core.limit.FakeHeap;
 import java.time.Clock;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +90,34 @@ final class IdempotentWriteStamperTest {
         access.within(null);
         assertThat(write("a").number()).isEqualTo(3);
         assertThat(write("a").number()).isEqualTo(4);
+    }
+
+    @Test
+    void aFullHeapRefusesFurtherSessionsOfAShardThatHasMany() {
+        for (int i = 1; i <= 256; i++) {
+            access.within(new IdempotencySequencer(new IdempotencySessionId(1, i), 1, 1));
+            assertThat(write("a").applied()).isTrue();
+        }
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(66, 0);
+            within(1);
+            assertThat(refusal(() -> write("a"))).isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
+            within(1);
+            assertThat(refusal(() -> writeAll(false, "b", "a"))).isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
+            long shards = 1L << HashSlots.shardOf(Bytes.utf8("a").toArray());
+            assertThat(refusal(() -> new IdempotentRequestExecutor(access)
+                            .once(new IdempotencySequencer(SESSION, 1, 1), "c", shards, false, () -> new byte[0])))
+                    .isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
+            within(1);
+            assertThat(write("b").number()).isEqualTo(1);
+            access.within(new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1));
+            assertThat(write("a").deduplicated()).isTrue();
+            access.within(new IdempotencySequencer(new IdempotencySessionId(1, 2), 2, 1));
+            assertThat(write("a").number()).isEqualTo(257);
+            heap.collected(62, 0);
+            within(2);
+            assertThat(write("a").number()).isEqualTo(258);
+        }
     }
 
     @Test

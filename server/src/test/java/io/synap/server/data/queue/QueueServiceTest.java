@@ -129,6 +129,35 @@ final class QueueServiceTest {
         assertThat(shard(engine).digest()).isEqualTo(digestByCodec());
     }
 
+    @Test
+    void errorsOfConsumersAreShortenedAboveTheReserveOfMemory() {
+        int batches = 30;
+        commands.configure(name, Mode.CREATE, Map.of());
+        for (int batch = 0; batch < batches; batch++) {
+            commands.beginPublish(name);
+            for (int i = 0; i < 1_000; i++) {
+                commands.add(text("m"));
+            }
+            commands.publish();
+        }
+        long max = engine.usedBytes();
+        QueueService full = commands(max);
+        for (int batch = 0; batch < batches; batch++) {
+            full.receive(name, text("worker"), 1_000, 0, false, OperationResultSink.NONE);
+            full.beginNack(name, 60_000, text("e".repeat(1_024)));
+            for (int i = 1; i <= 1_000; i++) {
+                full.addDelivery(batch * 1_000L + i, 0);
+            }
+            assertThat(full.settle().number()).isEqualTo(1_000);
+        }
+        assertThat(engine.usedBytes() - max).isLessThan(14L << 20);
+        List<Integer> lengths = new ArrayList<>();
+        for (int id : List.of(1, batches * 1_000)) {
+            full.message(name, id, message -> lengths.add(QueueMessageBlock.lastErrorLength(message)));
+        }
+        assertThat(lengths).containsExactly(1_024, 64);
+    }
+
     private long digestByCodec() {
         Bytes queue = bytes(QUEUE);
         QueueOperation.Message plain = message("m");
