@@ -92,6 +92,11 @@ public final class IdempotencySessionStore implements DataTypeStore {
         return session != null && session.results.find(result -> IdempotentResult.number(result) == number) != 0;
     }
 
+    /** Whether the session of an operation with IN_SESSION is remembered. */
+    public boolean hasSessionOf(long operation) {
+        return table.find(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation)) != null;
+    }
+
     /** Whether a request with a higher number was executed. */
     public boolean hasExecutedAfter(IdempotencySessionId id, long number) {
         IdempotencySession session = table.find(id.high(), id.low());

@@ -49,6 +49,18 @@ public final class RoomCopier {
         return bytes;
     }
 
+    /** The approximate heap of a room's groups and their consumers. */
+    public static long heapBytes(StreamRoom room) {
+        long bytes = 0;
+        RoomConsumerGroups shared = room.groups;
+        if (shared != null) {
+            for (SharedConsumerGroup group : shared.all()) {
+                bytes += group.heapBytes();
+            }
+        }
+        return bytes;
+    }
+
     /** Emits the operations that create a copy with this name, in their order. Each is valid during its call. */
     public static void write(StreamRoom room, Bytes name, OperationWriter out, LongConsumer sink) {
         try (ShardImageBuffer items = new ShardImageBuffer(BUFFER_BYTES)) {

@@ -24,9 +24,9 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
      * The logical size of a group in addition to its name, consumers and pending events; nearly all of it is on the
      * heap.
      */
-    static final int OVERHEAD_BYTES = 1440;
+    public static final int OVERHEAD_BYTES = 1440;
 
-    static final int CONSUMER_OVERHEAD_BYTES = 128;
+    public static final int CONSUMER_OVERHEAD_BYTES = 128;
 
     /** Receives pending events by the address of {@link PendingStreamEntry}; returns false to stop. */
     @FunctionalInterface
@@ -293,7 +293,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The logical size of the group with all its data. */
     long usedBytes() {
-        long bytes = OVERHEAD_BYTES + name.length + ledger.usedBytes();
+        return heapBytes() + ledger.usedBytes();
+    }
+
+    /** The approximate heap of the group and its consumers. */
+    long heapBytes() {
+        long bytes = (long) OVERHEAD_BYTES + name.length;
         for (GroupConsumer consumer : consumers.all()) {
             bytes += CONSUMER_OVERHEAD_BYTES + consumer.name().length;
         }

@@ -1,11 +1,15 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.protocol.memory.NativeRange;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
 public final class DataMemoryBudget {
+    private static final int SHORT_ERROR_BYTES = 64;
+
     private final LongSupplier used;
     private final ExtensionMemoryBudget logs = new ExtensionMemoryBudget(this);
     /** The lowest excess that a transaction has seen since the maximum was set. */
@@ -82,6 +86,16 @@ public final class DataMemoryBudget {
     /** The maximum size of queues, rooms, topics and sessions; 0 if there is no maximum. */
     public long familiesMaxBytes() {
         return familiesPercentMax == 100 ? maxBytes : maxBytes / 100 * familiesPercentMax;
+    }
+
+    /**
+     * The length to store of a consumer's error. A nack is never refused for memory, but adds its error to each message, so errors
+     * are shortened once the reserve above the maximum is used up.
+     */
+    int keptErrorBytes(NativeRange error) {
+        boolean isShortened = error.length() > SHORT_ERROR_BYTES && freeBytes() < -logs.reserveBytes();
+        return ErrorTextTruncator.keptBytes(
+                error.address(), error.length(), isShortened ? SHORT_ERROR_BYTES : ErrorTextTruncator.BYTES_MAX);
     }
 
     /** The free size; negative above the maximum. */

@@ -53,7 +53,7 @@ public final class IdempotentRequestExecutor {
             long probe = operation(request, command, new byte[0]);
             // A cluster that cannot log the reply yet refuses the request before its changes.
             access.stamp(probe);
-            RequestStatus standing = access.shard(index).sessions().requestStatus(probe);
+            RequestStatus standing = IdempotentWriteStamper.lockedStatus(access.shard(index), probe);
             if (standing != RequestStatus.NEW) {
                 return recall(index, probe, standing, command);
             }

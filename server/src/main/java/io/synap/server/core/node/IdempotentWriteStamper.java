@@ -10,11 +10,15 @@ import io.synap.protocol.operation.IdempotencyHeader;
 import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import org.jspecify.annotations.Nullable;
 
 /** Stamps an accessor's operations with their session, for deduplication. Confined to the thread of that accessor. */
 final class IdempotentWriteStamper {
     private static final int KEPT_BYTES_MAX = 1024 * 1024;
+
+    /** The sessions that a shard accepts even if the heap is full, so that clients can connect and remove something. */
+    private static final int SESSIONS_MIN = 256;
 
     private final DataNode node;
     private final NativeBuffer scratch = new NativeBuffer(512);
@@ -62,6 +66,11 @@ final class IdempotentWriteStamper {
 
     /** Makes sure that an operation fits. A repeated one always does, because it adds nothing. */
     void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
+        if (call != null
+                && lacksHeap(node.shardOf(stamped))
+                && requestStatus(stamped, access) == RequestStatus.TOO_MANY) {
+            throw refusal(RequestStatus.TOO_MANY, stamped);
+        }
         try {
             admission.admit(operation, access);
         } catch (SynapException full) {
@@ -105,7 +114,7 @@ final class IdempotentWriteStamper {
         Shard shard = node.shardOf(operation);
         access.acquire(shard);
         try {
-            return shard.sessions().requestStatus(operation);
+            return lockedStatus(shard, operation);
         } finally {
             shard.unlock();
         }
@@ -123,7 +132,7 @@ final class IdempotentWriteStamper {
         @Nullable SynapException refused = null;
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            RequestStatus standing = node.shardOf(operation).sessions().requestStatus(operation);
+            RequestStatus standing = lockedStatus(node.shardOf(operation), operation);
             if (standing == RequestStatus.DONE) {
                 // They are one record of the log, so all were executed if one was.
                 node.shardOf(operation).sessions().countRepeat();
@@ -135,6 +144,17 @@ final class IdempotentWriteStamper {
             throw refused;
         }
         return false;
+    }
+
+    /** The status of an operation with IN_SESSION in a locked shard. The engine cannot check the heap, because replay would differ. */
+    static RequestStatus lockedStatus(Shard shard, long operation) {
+        return lacksHeap(shard) && !shard.sessions().hasSessionOf(operation)
+                ? RequestStatus.TOO_MANY
+                : shard.sessions().requestStatus(operation);
+    }
+
+    private static boolean lacksHeap(Shard shard) {
+        return shard.sessions().count() >= SESSIONS_MIN && RetainedHeapLimit.isReserveUsedUp();
     }
 
     /** The error for a request that violates a rule of sessions. */

@@ -889,6 +889,11 @@ public final class ShardAccessor {
         admission.ensureDiskSpace();
     }
 
+    /** See {@link DataMemoryBudget#keptErrorBytes}. */
+    public int keptErrorBytes(NativeRange error) {
+        return node.budget().keptErrorBytes(error);
+    }
+
     /** Lets the writes of this accessor exceed {@code memory.max} by the audit log's part of the reserve. */
     public void useAuditReserve() {
         admission.usesAuditReserve = true;

@@ -2,6 +2,7 @@ package io.synap.server.data.dump;
 
 import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.RoomConsumerGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -68,6 +69,9 @@ final class StreamDumpRestorer {
     /** The placeholders after the first event. Those before it are trimmed. */
     private final List<EventId> gaps = new ArrayList<>();
 
+    /** The approximate heap of the groups and their consumers. */
+    private long heapBytes;
+
     private long events;
     private boolean isAppending;
 
@@ -93,11 +97,13 @@ final class StreamDumpRestorer {
                     throw KeyDumpRestorer.badFormat();
                 }
                 ensureAtMost(groups.size(), groupLimits.groupsMax(), "groups");
+                heapBytes += SharedConsumerGroup.OVERHEAD_BYTES + group.name().length;
                 readers = 0;
                 pendingInGroup = 0;
             }
             case RdbValueElement.Reader reader -> {
                 var _ = checked(reader.name());
+                heapBytes += SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + reader.name().length;
                 ensureAtMost(++readers, groupLimits.consumersMax(), "consumers in a group");
             }
             case RdbValueElement.Pending event -> {
@@ -226,6 +232,7 @@ final class StreamDumpRestorer {
     /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */
     void ensureWithinLimits(StorageEngine engine, @Nullable StreamRoom replaced) {
         RetainedHeapLimit.check();
+        StreamLimits.ensureHeap(heapBytes);
         if (replaced == null) {
             limits.ensureRoom(engine);
         }

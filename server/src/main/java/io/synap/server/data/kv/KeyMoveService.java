@@ -304,6 +304,7 @@ public final class KeyMoveService {
         ensureAllowed(order, room);
         if (!isInPlace) {
             ensureSmall(RoomCopier.bytes(room));
+            StreamLimits.ensureHeap(RoomCopier.heapBytes(room));
         }
         StreamRoom replaced = access.shard(shardOf(target))
                 .streams()

@@ -256,7 +256,7 @@ public final class QueueService {
         if (error == null) {
             writer.putBytes(0, 0);
         } else {
-            writer.putBytes(error.address(), ErrorTextTruncator.keptBytes(error.address(), error.length()));
+            writer.putBytes(error.address(), access.keptErrorBytes(error));
         }
     }
 

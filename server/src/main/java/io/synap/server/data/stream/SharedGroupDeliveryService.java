@@ -3,7 +3,6 @@ package io.synap.server.data.stream;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
-import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
@@ -255,7 +254,7 @@ public final class SharedGroupDeliveryService {
         }
         begin(OperationType.SHARED_NACK, room, group);
         SharedGroupOperationCodec.writeRetry(writer, retry);
-        writer.putBytes(error.address(), ErrorTextTruncator.keptBytes(error.address(), error.length()));
+        writer.putBytes(error.address(), access.keptErrorBytes(error));
         return this;
     }
 

@@ -19,6 +19,9 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     /** Size of events after which one command of a group delivers no more. */
     private static final long READ_BYTES_MAX = 1024 * 1024;
 
+    /** Up to this size a command can copy groups although the heap is full, so that ordinary rooms can be renamed. */
+    private static final long UNCHECKED_HEAP_BYTES = 1024 * 1024;
+
     /** Maximum length of a room's name, which is kept on the heap. */
     public static final int ROOM_NAME_BYTES_MAX = 512;
 
@@ -59,6 +62,13 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     public void ensureGroups(StorageEngine engine, int added) {
         if (added > 0 && engine.sharedGroupCount() + added > groupsMax) {
             throw tooManyGroups(groupsMax);
+        }
+    }
+
+    /** @throws SynapException LIMIT_REACHED if one command would add groups and consumers of this size above the heap's limit */
+    public static void ensureHeap(long bytes) {
+        if (bytes > UNCHECKED_HEAP_BYTES && RetainedHeapLimit.isReachedWith(bytes)) {
+            throw RetainedHeapLimit.refusal();
         }
     }
 
