@@ -5,6 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
+import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.config.LiveSettings;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,8 @@ public final class ReplicatedSettingsStore {
     private final LiveSettings live;
     /** Orders the writes of the record. */
     private final ReentrantLock writing = new ReentrantLock();
+    /** Guarded by {@link #writing}. */
+    private final RpcAttempts attempts = new RpcAttempts();
 
     /** Applies the stored settings and their later changes, if the node belongs to a cluster. */
     public ReplicatedSettingsStore(DataNode node, LiveSettings live) {
@@ -101,11 +105,13 @@ public final class ReplicatedSettingsStore {
             }
         }
         long millis = LeaderTracker.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+        Supplier<byte[]> attempt = RpcAttempts.newRequest();
         try {
             Map<String, TimedValue> committed =
                     read(sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, millis, WRITE, out -> {
                         out.writeBoolean(direct);
                         write(out, changes);
+                        out.write(attempt.get());
                     }));
             sync.notifyGroups(RECORD);
             // A follower applies the commit a moment later, and its client must read its own write.
@@ -133,6 +139,9 @@ public final class ReplicatedSettingsStore {
         try {
             boolean direct = in.readBoolean();
             Map<String, TimedValue> values = storedWith(read(in), direct);
+            if (attempts.isSuperseded(in)) {
+                throw new IOException("a later attempt of this change has arrived before");
+            }
             store(values);
             return out -> write(out, values);
         } catch (SynapException refused) {

@@ -4,6 +4,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
@@ -14,17 +15,12 @@ import io.synap.server.core.value.NativeByteString;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -53,40 +49,20 @@ public final class KeyspaceScatterGather {
     /** Keys of one shard that belong to the same page, and the cursor before them. */
     private record Step(int shard, String cursor, List<Bytes> keys) {}
 
-    /** An attempt that has timed out can arrive after its retry was answered. It must not delete what was written since. */
-    private static final class FlushHandler implements ShardGroupRpcClient.ShardHandler {
-        private static final int FLUSHES_MAX = 1024;
-
-        /** The latest attempt of the recent flushes, by their id. */
-        private final SequencedMap<Long, Integer> attempts = new LinkedHashMap<>();
-
-        @Override
-        public void handle(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
-                throws IOException, InterruptedException {
-            // Earlier versions send no id.
-            if (question.available() > 0 && isSuperseded(question.readLong(), question.readInt())) {
-                out.writeLong(0);
-                return;
-            }
-            access.awaitLogSpace(FLUSH_BYTES);
-            out.writeLong(new KvService(access).flushAll());
-        }
-
-        private boolean isSuperseded(long id, int attempt) {
-            int latest = attempts.merge(id, attempt, Math::max);
-            if (attempts.size() > FLUSHES_MAX) {
-                attempts.pollFirstEntry();
-            }
-            return attempt < latest;
-        }
-    }
-
     private KeyspaceScatterGather() {}
 
     /** Lets this group answer the others. */
     public static void serve(ShardGroupRpcClient questions) {
         questions.onShards(COUNT, (access, shards, question, out) -> out.writeLong(count(access, shards)));
-        questions.onShards(FLUSH, new FlushHandler());
+        RpcAttempts flushes = new RpcAttempts();
+        questions.onShards(FLUSH, (access, shards, question, out) -> {
+            if (flushes.isSuperseded(question)) {
+                out.writeLong(0);
+                return;
+            }
+            access.awaitLogSpace(FLUSH_BYTES);
+            out.writeLong(new KvService(access).flushAll());
+        });
         questions.onShards(RANDOM, (access, shards, question, out) -> {
             byte[][] key = {NOTHING};
             long[] count = {0};
@@ -119,15 +95,7 @@ public final class KeyspaceScatterGather {
 
     /** Deletes all keys, group by group, and returns their number. */
     static CompletionStage<Long> flush(ShardAccessor access) {
-        long id = UUID.randomUUID().getLeastSignificantBits();
-        AtomicInteger attempt = new AtomicInteger();
-        return sum(
-                access,
-                FLUSH,
-                () -> ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-                        .putLong(id)
-                        .putInt(attempt.incrementAndGet())
-                        .array());
+        return sum(access, FLUSH, RpcAttempts.newRequest());
     }
 
     private static CompletionStage<Long> sum(ShardAccessor access, String kind, Supplier<byte[]> question) {

@@ -1,6 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.SynapClient;
 import io.synap.client.live.Listening;
@@ -195,6 +196,30 @@ class ClusterWideCommandsTest {
         rpc.gather("flush keys", -1L, () -> attempt.apply(1));
 
         assertThat(command(1, "kv.flushall", "{}").getLong("flushed")).isEqualTo(1);
+    }
+
+    @Test
+    void aLateAttemptToChangeASettingKeepsALaterChange() throws Exception {
+        sendTimeoutSetting("700", 2);
+        assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
+        assertThat(groups.call(2, "CONFIG", "SET", "timeout", "0")).isEqualTo("OK");
+
+        assertThatIOException().isThrownBy(() -> sendTimeoutSetting("700", 1)).withMessageContaining("later attempt");
+
+        assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "0"));
+    }
+
+    private static void sendTimeoutSetting(String seconds, int attempt) throws IOException {
+        var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
+        rpc.call(1, "write settings", out -> {
+            out.writeBoolean(true);
+            out.writeInt(1);
+            ShardGroupRpcCodec.write(out, "resp.idle_timeout_seconds");
+            ShardGroupRpcCodec.write(out, seconds);
+            out.writeLong(1);
+            out.writeLong(42);
+            out.writeInt(attempt);
+        });
     }
 
     @Test
