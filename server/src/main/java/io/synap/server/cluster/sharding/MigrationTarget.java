@@ -109,6 +109,11 @@ final class MigrationTarget {
                                     ? node.groups().describeSuperseded(index)
                                     : "group " + node.groups().self() + " serves shard " + index + " too");
                 }
+                // The next poll of the source marks this copy as superseded.
+                if (shard.placement().isOwned() && isAfterTakeOver(arriving.moves(), shard.placement())) {
+                    throw new IOException("group " + node.groups().self() + " has a copy of shard " + index
+                            + " from before its take-over");
+                }
                 operations.execute(index, new ShardControlOperation.Place(arriving));
                 step[0] = shard.moveStep();
             }

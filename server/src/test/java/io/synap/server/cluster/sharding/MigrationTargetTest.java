@@ -111,16 +111,38 @@ final class MigrationTargetTest {
         assertThat(engine.shard(SHARD).isServed()).isTrue();
     }
 
+    /** A group that was declared lost during a cutover has returned, and has not polled the others yet. */
+    @Test
+    void leavingCopyOfAShardThatWasTakenOverIsKept() throws Exception {
+        begin(false);
+        chunk(THEN_SERVE);
+        ShardPlacement leaving = new ShardPlacement(State.LEAVING, 3, 2);
+        new ShardMigrationCommitter(node)
+                .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
+
+        assertThatThrownBy(() -> begin(false, MigrationTarget.takenOver(node).moves()))
+                .hasMessageContaining("take-over");
+        assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
+
+        // The shard returns from a target whose confirmation was lost.
+        begin(false, 2);
+        assertThat(engine.shard(SHARD).placement().state()).isEqualTo(State.ARRIVING);
+    }
+
     private static void assertRefused(ThrowingCallable request) {
         assertThatThrownBy(request).isInstanceOf(RpcRefusedException.class).hasMessageContaining("no disk space");
     }
 
-    /** As a version that sends no size of the heap. */
     private void begin(boolean isLeaving) throws IOException, InterruptedException {
+        begin(isLeaving, 0);
+    }
+
+    /** As a version that sends no size of the heap. */
+    private void begin(boolean isLeaving, long moves) throws IOException, InterruptedException {
         Body response = target.begin(input(out -> {
             out.writeInt(SHARD);
             out.writeInt(2);
-            out.writeLong(0);
+            out.writeLong(moves);
             out.writeBoolean(isLeaving);
             out.writeLong(0);
             out.writeLong(node.time().now());
