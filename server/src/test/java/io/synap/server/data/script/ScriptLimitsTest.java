@@ -101,6 +101,7 @@ class ScriptLimitsTest {
                 "local s = 'x' while true do pcall(function() s = s .. s .. s .. s .. s .. s .. s .. s .. s .. s .. s"
                         + " end) end",
                 "return string.rep('abc', 2^40)",
+                "pcall(string.match, ('x'):rep(1e6), ('('):rep(32) .. '.*' .. (').'):rep(32))",
                 "local t = {} while true do t[#t + 1] = coroutine.wrap(function() coroutine.yield(('x'):rep(2000) .."
                         + " #t) end) t[#t]() end",
                 "local t = {('x'):rep(1000)} for i = 1, 60 do t = {t, t} end return t",

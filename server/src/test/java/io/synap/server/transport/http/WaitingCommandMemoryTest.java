@@ -14,7 +14,6 @@ import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 final class WaitingCommandMemoryTest {
     private static final String TEXT = "x".repeat(200_000);
+
+    /** Under 1 KiB as text, and about 50 times as much when it is parsed. */
+    private static final String OBJECTS = "[" + "{},".repeat(280) + "{}]";
 
     private final long before = RequestHeapBudget.OF_PROCESS.taken();
 
@@ -34,9 +36,10 @@ final class WaitingCommandMemoryTest {
         Eventually.until(() -> node.clients().disconnect(_ -> true) == 0);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @Tag("nightly")
-    void commandOfAnExtensionCountsUntilItsHandlerEnds() throws IOException {
+    void commandsOfAnExtensionCountUntilTheirHandlersEnd(boolean areSmall) throws IOException {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         CompletableFuture<Boolean> ends = new CompletableFuture<>();
         try (LogServerFixture server = LogServerFixture.start()) {
@@ -47,7 +50,11 @@ final class WaitingCommandMemoryTest {
             });
             try {
                 try (RawWebSocketClient client = RawWebSocketClient.open(server.port(), "/ws")) {
-                    client.command("logs.get_project", "{'project':'p','padding':'" + TEXT + "'}");
+                    String padding = areSmall ? OBJECTS : "'" + TEXT + "'";
+                    for (int i = 0; i < (areSmall ? 10 : 1); i++) {
+                        client.command("logs.get_project", "{'project':'p','padding':" + padding + "}");
+                    }
+                    assertThat(client.ask("kv.set", "{'key':'k','value':'v'}")).contains("'success':true");
                     Eventually.until(began::isDone);
                 }
                 disconnectAll(TestServer.node(server.server()));
@@ -57,6 +64,22 @@ final class WaitingCommandMemoryTest {
             }
             Eventually.until(() -> !isCounted());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void smallLongPollsCountOnlyIfTheyNeedMuchHeap(boolean needMuch) throws IOException {
+        try (HttpServerFixture server = new HttpServerFixture();
+                RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+            assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
+            for (int i = 0; i < 200; i++) {
+                client.command(
+                        "queue.receive", "{'queue':'q','wait_ms':60000,'padding':" + (needMuch ? OBJECTS : "0") + "}");
+            }
+            assertThat(client.ask("kv.set", "{'key':'k','value':'v'}")).contains("'success':true");
+            assertThat(isCounted()).isEqualTo(needMuch);
+        }
+        Eventually.until(() -> !isCounted());
     }
 
     @ParameterizedTest
