@@ -96,6 +96,8 @@ final class LuaPatternMatcher {
         }
         frame.reserve(captures, "too many captures");
         for (int i = 0; i < captures; i++) {
+            // Each capture can be as large as the subject, and no allocation of a Java function is refused.
+            frame.check();
             if (lengths[i] == OPEN) {
                 throw new LuaError("unfinished capture");
             }
