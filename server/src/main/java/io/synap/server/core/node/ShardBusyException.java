@@ -2,13 +2,16 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,10 +55,13 @@ public sealed class ShardBusyException extends SynapException permits HistoryMis
 
     /** Runs the next attempt once on an event loop: when the shard is free, or when the script is overdue. */
     public void retry(ScheduledExecutorService loop, Runnable attempt) {
-        Future<?> timer = loop.schedule(attempt, leftNanos, TimeUnit.NANOSECONDS);
+        // The waiter stays until the script ends. It must not retain a request that was answered.
+        AtomicReference<@Nullable Runnable> pending = new AtomicReference<>(attempt);
+        Runnable once = () -> Objects.requireNonNull(pending.getAndSet(null)).run();
+        Future<?> timer = loop.schedule(once, leftNanos, TimeUnit.NANOSECONDS);
         whenFree(loop, () -> {
             if (timer.cancel(false)) {
-                attempt.run();
+                once.run();
             }
         });
     }
