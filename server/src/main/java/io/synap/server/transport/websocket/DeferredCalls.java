@@ -12,6 +12,9 @@ final class DeferredCalls {
     /** This many calls that wait for data do not count in {@code websocket.commands_max}. Clients rely on the number. */
     static final int UNCOUNTED_WAITS_MAX = 1024;
 
+    /** The heap of a usual long poll or acknowledgement is below this. */
+    private static final int UNCOUNTED_HEAP_BYTES_MAX = 2048;
+
     private final Set<WebSocketCall> all = new LinkedHashSet<>();
     private final Set<WebSocketCall> awaitingData = new HashSet<>();
 
@@ -33,6 +36,14 @@ final class DeferredCalls {
 
     int uncountedWaits() {
         return Math.min(awaitingData.size(), UNCOUNTED_WAITS_MAX);
+    }
+
+    /**
+     * The memory that counts for a small message behind these calls, where many can accumulate. A usual one behind long polls
+     * does not count, so that a consumer can acknowledge while the memory for requests is used up.
+     */
+    long countedBytes(long heapBytes) {
+        return all.size() == awaitingData.size() && heapBytes <= UNCOUNTED_HEAP_BYTES_MAX ? 0 : heapBytes;
     }
 
     /** Whether a call waits for data on this node. The node that executes a forwarded call checks its permissions. */

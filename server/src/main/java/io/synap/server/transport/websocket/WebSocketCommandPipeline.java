@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketCommandPipeline {
     private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
 
-    /** The memory of smaller messages is not counted. */
+    /** The memory of smaller messages is counted only behind a deferred call, see {@link DeferredCalls#countedBytes}. */
     private static final int UNCOUNTED_BYTES_MAX = 1024;
 
     /** Larger messages are decoded on a worker thread, because that takes milliseconds. */
@@ -99,7 +99,7 @@ final class WebSocketCommandPipeline {
             return;
         }
         boolean large = content.length > READ_INLINE_BYTES_MAX;
-        long bytes = large || content.length <= UNCOUNTED_BYTES_MAX ? 0 : heapBytes(content);
+        long bytes = large ? 0 : countedBytes(content);
         if (large || !MEMORY.takeToRead(bytes, 0)) {
             readLater(content);
             return;
@@ -113,6 +113,11 @@ final class WebSocketCommandPipeline {
             return;
         }
         execute(read, bytes);
+    }
+
+    private long countedBytes(byte[] content) {
+        boolean isSmall = content.length <= UNCOUNTED_BYTES_MAX;
+        return !isSmall ? heapBytes(content) : deferred == null ? 0 : deferred.countedBytes(heapBytes(content));
     }
 
     private long heapBytes(byte[] content) {
