@@ -102,6 +102,26 @@ final class AccountServerTest {
     }
 
     @Test
+    void anAdministratorThatIsDisabledDuringItsOwnChangeStaysDisabled() throws Exception {
+        try (RawRespConnection admin = new RawRespConnection(server.respPort());
+                RawRespConnection eve = new RawRespConnection(server.respPort())) {
+            admin.call("AUTH", ADMIN_KEY);
+            admin.call("ACL", "SETUSER", "eve", "on", ">correct horse", "~*", "&*", "+@all");
+            eve.call("AUTH", "eve", "correct horse");
+            eve.send("PING\r\nACL SETUSER eve on >another-horse\r\n");
+            assertThat(eve.reply()).isEqualTo("+PONG\r\n");
+
+            assertThat(admin.call("ACL", "SETUSER", "eve", "off")).isEqualTo("+OK\r\n");
+            // Passwords are hashed in order, so this change is applied last.
+            admin.call("ACL", "SETUSER", "ann", "on", ">correct horse", "~*", "&*", "+@all");
+
+            assertThat(admin.call("ACL", "LIST")).contains("user eve off");
+            admin.call("AUTH", "ann", "correct horse");
+            assertThat(admin.call("ACL", "DELUSER", "ann", "eve")).isEqualTo(":2\r\n");
+        }
+    }
+
+    @Test
     void aRoleThatWasGivenTwiceIsRevoked() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','roles':['writer','writer']}");
         ask("DELETE", "/auth/users/ann/roles/writer", ADMIN, "");

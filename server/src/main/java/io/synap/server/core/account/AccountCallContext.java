@@ -19,7 +19,7 @@ record AccountCallContext(CommandCall call) {
     }
 
     Author author() {
-        return new Author(identity().user(), call.clientAddress());
+        return Author.of(identity(), call.clientAddress());
     }
 
     /** The user whose own password and keys the client may manage; empty if there is none. */

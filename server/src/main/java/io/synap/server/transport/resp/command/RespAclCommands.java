@@ -250,8 +250,8 @@ final class RespAclCommands {
     }
 
     private static Author author(RespCommandContext call) {
-        return new Author(
-                call.connection().client().identity().user(),
+        return Author.of(
+                call.connection().client().identity(),
                 call.connection().client().who().host());
     }
 
