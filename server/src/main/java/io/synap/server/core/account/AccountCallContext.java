@@ -2,7 +2,6 @@ package io.synap.server.core.account;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.dispatch.CommandCall;
@@ -33,10 +32,7 @@ record AccountCallContext(CommandCall call) {
 
     /** @throws SynapException NO_PERMISSION if it is neither the client's own account nor the client an administrator */
     void requireOwn(String user) {
-        if (!isAdministrator() && (user.isEmpty() || !user.equals(account()))) {
-            throw new SynapException(
-                    ErrorCode.NO_PERMISSION, "only an administrator may do that, or the user itself after a login");
-        }
+        author().requireOwn(user);
     }
 
     /** A name in the path, or in a field if the path has none at this position. */

@@ -1,5 +1,7 @@
 package io.synap.server.core.account;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
@@ -23,10 +25,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, changes and removes accounts. Thread-safe. Callers check beforehand whether the client may do that.
+ * Creates, changes and removes accounts. Thread-safe. The permission of the author is checked when a change is applied.
  *
  * <p>Changes are made one after the other, so that an administrator always remains. Each completes when it is stored and in
- * effect for all clients. Errors are LAST_ADMINISTRATOR, ACCOUNT_NOT_FOUND, ACCOUNT_EXISTS, INVALID_ARGUMENT, OVERLOADED and
+ * effect for all clients. Errors are UNAUTHENTICATED, NO_PERMISSION,
+ * LAST_ADMINISTRATOR, ACCOUNT_NOT_FOUND, ACCOUNT_EXISTS, INVALID_ARGUMENT, OVERLOADED and
  * those of {@link AccountStore#write}.
  */
 public final class AccountWriter {
@@ -42,6 +45,9 @@ public final class AccountWriter {
 
     private static final int KEY_ID_CHARS = 12;
 
+    /** For a change that only administrators may make. */
+    private static final String NO_OWNER = "";
+
     /** Who changes an account. The user and the address are for the audit log. */
     public record Author(String user, String address, ClientIdentity client) {
         /** An author with every permission. */
@@ -51,6 +57,18 @@ public final class AccountWriter {
 
         public static Author of(ClientIdentity client, String address) {
             return new Author(client.user(), address, client);
+        }
+
+        /** Refuses unless the client is an administrator, or has logged in as this user. */
+        void requireOwn(String owner) {
+            if (!client.isValid()) {
+                throw client.refusal();
+            }
+            boolean isOwner = !owner.isEmpty() && owner.equals(AccountAuthenticator.accountOf(client));
+            if (!isOwner && !client.rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
+                throw new SynapException(
+                        ErrorCode.NO_PERMISSION, "only an administrator may do that, or the user itself after a login");
+            }
         }
     }
 
@@ -92,7 +110,7 @@ public final class AccountWriter {
     public CompletionStage<User> createUser(
             Author by, String name, String password, List<String> roles, List<PermissionGrant> grants) {
         return hashed(password)
-                .thenCompose(hash -> inOrder(() -> {
+                .thenCompose(hash -> inOrder(by, NO_OWNER, () -> {
                     checkUser(name);
                     if (accounts.directory().user(name) != null) {
                         throw new SynapException(ErrorCode.ACCOUNT_EXISTS, "the user '" + name + "' exists");
@@ -108,7 +126,7 @@ public final class AccountWriter {
      */
     public CompletionStage<User> putUser(Author by, String name, String password, UnaryOperator<User> change) {
         return hashed(password)
-                .thenCompose(hash -> inOrder(() -> {
+                .thenCompose(hash -> inOrder(by, NO_OWNER, () -> {
                     User present = accounts.directory().user(name);
                     if (present == null) {
                         checkUser(name);
@@ -144,11 +162,12 @@ public final class AccountWriter {
             throw JsonObjectReader.invalid("the password is empty");
         }
         return hashed(password)
-                .thenCompose(hash -> changeUser(by, "user.password_changed", name, user -> {
+                .thenCompose(hash -> inOrder(by, name, () -> {
+                    User user = user(name);
                     if (!login.isValid()) {
                         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
                     }
-                    return user.withPassword(hash);
+                    return write(by, "user.password_changed", user.withPassword(hash));
                 }));
     }
 
@@ -178,7 +197,7 @@ public final class AccountWriter {
     }
 
     private CompletionStage<User> changeUser(Author by, String event, String name, UnaryOperator<User> change) {
-        return inOrder(() -> write(by, event, change.apply(user(name))));
+        return inOrder(by, NO_OWNER, () -> write(by, event, change.apply(user(name))));
     }
 
     private User user(String name) {
@@ -192,7 +211,7 @@ public final class AccountWriter {
 
     /** Removes a user with all keys that belong to it. */
     public CompletionStage<Void> removeUser(Author by, String name) {
-        return inOrder(() -> {
+        return inOrder(by, NO_OWNER, () -> {
             User user = user(name);
             ensureAdministrator(AccountDirectory.record(user), null);
             CompletionStage<Void> removed = CompletableFuture.completedStage(null);
@@ -221,7 +240,7 @@ public final class AccountWriter {
                 wanted.networks(),
                 now,
                 wanted.seconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(wanted.seconds()));
-        return inOrder(() -> {
+        return inOrder(by, key.user(), () -> {
             if (!key.user().isEmpty()) {
                 var _ = user(key.user());
             } else if (key.grants().isEmpty()) {
@@ -241,6 +260,7 @@ public final class AccountWriter {
                 throw new SynapException(
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no key '" + JsonObjectReader.shorten(id) + "'");
             }
+            by.requireOwn(key.user());
             return remove(AccountDirectory.record(key))
                     .thenRun(() -> record(by, "key.removed", Map.of("id", id, "name", key.name())));
         });
@@ -251,8 +271,10 @@ public final class AccountWriter {
         checkName(name);
         checkOwn(name);
         UserRole role = new UserRole(name, grants);
-        return inOrder(() -> write(AccountDirectory.record(role), AccountJson.of(role))
-                .thenApply(_ -> {
+        return inOrder(
+                by,
+                NO_OWNER,
+                () -> write(AccountDirectory.record(role), AccountJson.of(role)).thenApply(_ -> {
                     record(by, "role.changed", Map.of("name", name));
                     return role;
                 }));
@@ -261,7 +283,7 @@ public final class AccountWriter {
     /** Removes a role that no user has. */
     public CompletionStage<Void> removeRole(Author by, String name) {
         checkOwn(name);
-        return inOrder(() -> {
+        return inOrder(by, NO_OWNER, () -> {
             UserRole role = accounts.directory().role(name);
             if (role == null) {
                 throw new SynapException(
@@ -383,6 +405,14 @@ public final class AccountWriter {
 
     private void record(Author by, String event, Map<String, String> details) {
         audit.record(event, by.user(), by.address(), new HashMap<>(details));
+    }
+
+    /** An earlier change can revoke the permission of the author, who could otherwise restore it with this one. */
+    private <T> CompletionStage<T> inOrder(Author by, String owner, Supplier<CompletionStage<T>> change) {
+        return inOrder(() -> {
+            by.requireOwn(owner);
+            return change.get();
+        });
     }
 
     /** Starts a change after the previous one has completed. */

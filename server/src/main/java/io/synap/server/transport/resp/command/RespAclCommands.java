@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -258,8 +259,12 @@ final class RespAclCommands {
     private void removeUsers(RespCommandContext call) {
         CompletionStage<Integer> removed = CompletableFuture.completedStage(0);
         Author by = author(call);
-        for (int i = 2; i < call.count(); i++) {
-            String name = call.utf8(i);
+        // The client's own user is last, because its removal revokes the permission.
+        List<String> names = IntStream.range(2, call.count())
+                .mapToObj(call::utf8)
+                .sorted(Comparator.comparing(by.user()::equals))
+                .toList();
+        for (String name : names) {
             if (accounts.directory().user(name) != null) {
                 removed = removed.thenCompose(
                         count -> accounts.changes().removeUser(by, name).thenApply(_ -> count + 1));
