@@ -21,9 +21,12 @@ import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -273,6 +276,23 @@ final class NarrowGrantTest {
                 assertThatThrownBy(() -> client.rooms().blocking().read(room, ReadOptions.from(From.first())))
                         .hasMessageContaining("read on stream:" + room);
             }
+        }
+    }
+
+    @Test
+    void aGrantOnATopicFindsEventsOfAPartitionByCorrelationId() throws IOException {
+        admin.topics().blocking().create("payments", 1);
+        admin.topics().blocking().publish("payments", NewEvent.of("paid").correlationId("tx-1"));
+        var _ = admin.rooms()
+                .blocking()
+                .publish("private", NewEvent.of("secret").correlationId("tx-1"));
+        URLConnection read = URI.create("http://127.0.0.1:" + TestServer.httpPort(server)
+                        + "/api/v1/streams/payments%2F0/events?correlation_id=tx-1")
+                .toURL()
+                .openConnection();
+        read.setRequestProperty("Authorization", "Bearer " + reader("stream:payments"));
+        try (InputStream body = read.getInputStream()) {
+            assertThat(body).asString(StandardCharsets.UTF_8).contains("paid").doesNotContain("secret");
         }
     }
 

@@ -52,11 +52,11 @@ public final class CorrelationIdSearch {
         this.store = store;
     }
 
-    /** Replies with events of the store's room. */
+    /** Replies with events of the store's room. The caller has checked the permission, which a topic or a hook can grant. */
     void inRoom(CommandCall call, String correlation, @Nullable String cursor, int limit) {
         RoomIdentity room = store.with(RoomIdentity::of);
         int shard = HashSlots.shardOf(store.room.address(), store.room.length());
-        answer(call, new Page(call.allowed().unguarded(), correlation, cursor, limit, shard, shard, room));
+        answer(call, new Page(call.allowed(), correlation, cursor, limit, shard, shard, room));
     }
 
     /** Replies with events of all rooms that the client may read. */
@@ -152,13 +152,10 @@ public final class CorrelationIdSearch {
             }
             StreamEventCopyBuffer batch = store.batch();
             for (int i = 0; i < batch.count(); i++) {
-                RoomIdentity label = labels.get(i);
-                if (only == null || only.equals(label)) {
-                    written.clear();
-                    store.json().write(written, label, batch, i, Data.NATURAL);
-                    found.add(new Found(batch.time(i), written.toArray()));
-                    bytes += written.size();
-                }
+                written.clear();
+                store.json().write(written, labels.get(i), batch, i, Data.NATURAL);
+                found.add(new Found(batch.time(i), written.toArray()));
+                bytes += written.size();
             }
             batch.clear();
             place = Math.max(0, next);
@@ -188,7 +185,7 @@ public final class CorrelationIdSearch {
         }
 
         private void take(StreamRoom room, long event) {
-            if (allowed.contains(name.set(room.name()))) {
+            if (only == null ? allowed.contains(name.set(room.name())) : only.equals(RoomIdentity.of(room))) {
                 labels.add(RoomIdentity.of(room));
                 store.batch().value(event);
             }
