@@ -78,9 +78,10 @@ public final class NextWalSegment {
         }
     }
 
-    /** Waits for the present attempt, but not for disk space; returns whether the segment is ready. */
+    /** Waits for the present attempt, but not for disk space; returns false if {@link #take} would wait for that. */
     public boolean awaitAttempt() {
-        return segment.handle((_, failure) -> failure == null).join();
+        return segment.handle((_, failure) -> failure == null || !FileErrors.isFull(failure))
+                .join();
     }
 
     /** The size of the segment; 0 if it is not ready. */
