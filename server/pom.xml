@@ -12,7 +12,8 @@
   <name>Synap server</name>
 
   <properties>
-    <forkCount>2</forkCount>
+    <!-- The tests wait for timers and disks a third of the time, so two JVMs do not fill two cores. -->
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>
