@@ -283,6 +283,7 @@ final class NarrowGrantTest {
     void aGrantOnATopicFindsEventsOfAPartitionByCorrelationId() throws IOException {
         admin.topics().blocking().create("payments", 1);
         admin.topics().blocking().publish("payments", NewEvent.of("paid").correlationId("tx-1"));
+        var _ = admin.rooms().blocking().getOrCreate("private");
         var _ = admin.rooms()
                 .blocking()
                 .publish("private", NewEvent.of("secret").correlationId("tx-1"));
