@@ -50,6 +50,9 @@ public final class MemberFullSync implements AutoCloseable {
     /** Missed responses of the full sync's source. Confined to the sync thread, like the following fields. */
     private int misses;
 
+    /** Whether the source was a member of this cluster at the last check. */
+    private boolean isSourceMember;
+
     private boolean hasLoggedStandby;
     private boolean hasLoggedMissingFiles;
     private int fastPollsLeft;
@@ -106,7 +109,7 @@ public final class MemberFullSync implements AutoCloseable {
                 }
                 if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
                     ClusterStatus status = view == null ? status() : view.status();
-                    if (status != null && canVote(status) && hasHistoryFiles()) {
+                    if (status != null && hasClusterData(status) && canVote(status) && hasHistoryFiles()) {
                         join(Objects.requireNonNull(wanted.appliedIndex()), status);
                         return;
                     }
@@ -151,6 +154,14 @@ public final class MemberFullSync implements AutoCloseable {
                         || !Objects.requireNonNull(node.leadership()).hasLeaderContact());
     }
 
+    /**
+     * The sequences of another cluster's data can be high enough too; only a member that accepts this replica has compared the histories.
+     * Without a leader there is no vacancy, and a voter must return although its source is lost.
+     */
+    private boolean hasClusterData(ClusterStatus status) {
+        return status.leader().isEmpty() || (isSourceMember && replication.isStreaming());
+    }
+
     private boolean canVote(ClusterStatus status) {
         try {
             if (status.member(self).isPresent()
@@ -187,6 +198,7 @@ public final class MemberFullSync implements AutoCloseable {
     private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
         String other = null;
         String token = "";
+        isSourceMember = false;
         for (ClusterMember each : group.others(self)) {
             try {
                 if ((view != null && view.isUnreachable(each.name()))
@@ -199,6 +211,7 @@ public final class MemberFullSync implements AutoCloseable {
                 if (address.equals(stored.following().primary())) {
                     replication.sourceToken(its.requiresToken() ? its.token() : "");
                     misses = 0;
+                    isSourceMember = true;
                     return;
                 }
                 // One that has less than this server would send it all data again.
@@ -221,6 +234,7 @@ public final class MemberFullSync implements AutoCloseable {
         misses = 0;
         replication.sourceToken(token);
         replication.switchSource(stored.following().changed(other, true));
+        isSourceMember = true;
     }
 
     /** The status of any other member; null if none with an applied index responds. */

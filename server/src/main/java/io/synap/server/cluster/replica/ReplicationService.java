@@ -210,6 +210,12 @@ public final class ReplicationService implements ReplicationAdmin {
         return link != null && link.receiver().status().stage() != PrimaryStatus.Stage.CONNECTING;
     }
 
+    /** Whether a primary has accepted the present data, and sends the log that follows it. */
+    public boolean isStreaming() {
+        PrimaryLink link = primary;
+        return link != null && link.receiver().status().stage() == PrimaryStatus.Stage.STREAMING;
+    }
+
     /** The number of operations that were applied from the primary since the start. */
     public long applied() {
         return applied.count();
