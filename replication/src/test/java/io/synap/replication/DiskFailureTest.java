@@ -120,6 +120,27 @@ final class DiskFailureTest {
         }
     }
 
+    /** The fsync of the directory follows the rename, and needs one more file descriptor. */
+    @Test
+    void aSegmentThatFailedAfterItsRenameIsPreparedAgain() throws IOException {
+        PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
+        PersistenceOptions options =
+                new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        files.failSyncs(path -> path.equals(TestNode.DIRECTORY)
+                && Thread.currentThread().getName().equals("synap-log-prepare")
+                && !hasFailed.getAndSet(true));
+        try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
+            for (int i = 0; i < 30; i++) {
+                assertThat(node.awaitSynced(node.set(0, "a", new byte[400]))).isTrue();
+            }
+            assertThat(hasFailed).isTrue();
+        }
+        try (TestNode after = new TestNode(files, FsyncPolicy.ALWAYS, 2)) {
+            assertThat(after.state().operations(0)).isEqualTo(30);
+        }
+    }
+
     /** Segments become smaller while a disk fills, and so does the first one of a start on a full disk. */
     @Test
     void aSmallSegmentHasCapacityForRemovals() throws IOException {

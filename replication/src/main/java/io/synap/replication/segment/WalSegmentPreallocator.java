@@ -85,6 +85,7 @@ public final class WalSegmentPreallocator {
             files.delete(aside);
         }
         FileHandle file = files.create(aside);
+        Path created = aside;
         try {
             WalSegmentHeader header = new WalSegmentHeader(number, history, salt);
             long bytes = allocate(file, Math.min(bytesMin, segmentBytes));
@@ -94,13 +95,14 @@ public final class WalSegmentPreallocator {
             }
             file.sync();
             files.rename(aside, path);
+            created = path;
             files.syncDirectory(directory);
             return new PreparedWalSegment(header, file, bytes);
         } catch (IOException | RuntimeException e) {
             file.close();
-            if (files.exists(aside)) {
-                // Frees the space on a full disk.
-                files.delete(aside);
+            if (files.exists(created)) {
+                // Frees the space on a full disk, and the name for the next attempt.
+                files.delete(created);
             }
             throw e;
         }
