@@ -36,6 +36,7 @@ public final class MemberFullSync implements AutoCloseable {
     private static final long POLL_MILLIS = 200;
     private static final long CHECK_MILLIS = 5_000;
     private static final int MISSES_MAX = 3;
+    private static final int MISSES_BEFORE_WARNING = 15;
     private static final int FAST_POLLS_MAX = 100;
 
     private final RaftGroupClient group;
@@ -52,6 +53,9 @@ public final class MemberFullSync implements AutoCloseable {
 
     /** Whether the source was a member of this cluster at the last check. */
     private boolean isSourceMember;
+
+    /** Whether a member has accepted this server's data since the start. */
+    private boolean isAccepted;
 
     private boolean hasLoggedStandby;
     private boolean hasLoggedMissingFiles;
@@ -96,7 +100,8 @@ public final class MemberFullSync implements AutoCloseable {
         try (leader) {
             leader.start();
             while (awaitPoll()) {
-                SpareLeaderTracker.LeaderView view = leader.poll(source().sequences());
+                isAccepted |= isSourceMember && replication.isStreaming();
+                SpareLeaderTracker.LeaderView view = leader.poll(source().sequences(), isAccepted);
                 if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
                     switchSourceIfLost(view);
                     checked = System.nanoTime();
@@ -224,6 +229,9 @@ public final class MemberFullSync implements AutoCloseable {
             }
         }
         misses++;
+        if (misses == MISSES_BEFORE_WARNING && view != null && !isAccepted) {
+            LOG.warn("no member has all data of this server; if its data directory is from another cluster, empty it");
+        }
         if (other == null || (misses < MISSES_MAX && !isStale(view))) {
             return;
         }

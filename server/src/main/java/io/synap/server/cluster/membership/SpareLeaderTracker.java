@@ -86,12 +86,13 @@ final class SpareLeaderTracker implements Closeable {
      * Asks the leader; returns null if there is none.
      *
      * @param own what this server has
+     * @param isAccepted whether a member has accepted that data; the sequences of another cluster's data prove nothing
      * @throws IOException if another spare has the name of this one
      */
     @Nullable
-    LeaderView poll(ShardSequenceVector own) throws IOException {
+    LeaderView poll(ShardSequenceVector own, boolean isAccepted) throws IOException {
         CatchUpTarget next = catchUpTarget;
-        if (next != null && next.view.memberStatus.sequences().isWithin(own)) {
+        if (isAccepted && next != null && next.view.memberStatus.sequences().isWithin(own)) {
             reached = next.view.index;
             freshNanos = next.nanos;
             catchUpTarget = null;
