@@ -43,37 +43,47 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
 
     /** Sends a command that removes items, and gives them back with {@code undo} if its caller no longer waits. */
     <T> CompletionStage<T> take(
-            Command command, Arguments arguments, Duration wait, Function<Value, T> reader, Call.Undo<T> undo) {
-        return caller.take(command, arguments, wait, payload -> readTaken(payload.tree(), reader), undo);
+            Command command, Arguments arguments, Duration wait, Function<Value, T> reader, Call.Undo<Value> undo) {
+        return caller.takeItems(command, arguments, wait, payload -> readTaken(payload.tree(), reader), undo);
     }
 
     private static <T> T readTaken(Value result, Function<Value, T> reader) {
         try {
             return reader.apply(result);
         } catch (SynapClientException undecodable) {
-            Value several = result.get(result.get("values").isNull() ? "members" : "values");
-            List<Value> items = several.isNull() ? List.of(result.get("value")) : several.elements();
-            throw undecodable.withTaken(items.stream()
-                    .map(item -> (item instanceof Value.Structure ? item.get("member") : item).bytes())
-                    .toList());
+            throw undecodable.withTaken(taken(result));
         }
     }
 
+    /** The stored bytes of the items in the result of a pop. */
+    static List<byte[]> taken(Value result) {
+        Value several = result.get(result.get("values").isNull() ? "members" : "values");
+        List<Value> items = several.isNull() ? List.of(result.get("value")) : several.elements();
+        return items.stream()
+                .filter(item -> !item.isNull())
+                .map(item -> (item instanceof Value.Structure ? item.get("member") : item).bytes())
+                .toList();
+    }
+
     /** Gives items back in order, in several requests, because a reply can be larger than a request may be. */
-    CompletionStage<Void> giveBack(List<V> items, Function<List<V>, CompletionStage<Long>> add) {
-        List<CompletableFuture<Long>> sent = new ArrayList<>();
+    CompletionStage<Void> giveBack(Command add, String key, String field, List<byte[]> items) {
+        Function<List<byte[]>, CompletableFuture<Value>> send =
+                part -> caller.call(add, key(key).bytesList(field, part)).toCompletableFuture();
+        List<CompletableFuture<Value>> sent = new ArrayList<>();
         int from = 0;
         long bytes = 0;
         for (int i = 0; i < items.size(); i++) {
-            long size = (long) encode(items.get(i)).length + ITEM_BYTES;
+            long size = (long) items.get(i).length + ITEM_BYTES;
             if (i > from && bytes + size > GIVE_BACK_BYTES_MAX) {
-                sent.add(add.apply(items.subList(from, i)).toCompletableFuture());
+                sent.add(send.apply(items.subList(from, i)));
                 from = i;
                 bytes = 0;
             }
             bytes += size;
         }
-        sent.add(add.apply(items.subList(from, items.size())).toCompletableFuture());
+        if (!items.isEmpty()) {
+            sent.add(send.apply(items.subList(from, items.size())));
+        }
         return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new));
     }
 

@@ -5,6 +5,7 @@ import io.synap.client.transport.Call;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
 import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -48,21 +49,26 @@ public final class Lists<V> {
 
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeFirst(String key, int count) {
-        return remove(LPOP, key, count, late -> calls.giveBack(late.reversed(), part -> addFirst(key, part)));
+        return remove(LPOP, key, count, LPUSH);
     }
 
     /** Removes and returns at most this many items. */
     public CompletionStage<List<V>> removeLast(String key, int count) {
-        return remove(RPOP, key, count, late -> calls.giveBack(late.reversed(), part -> addLast(key, part)));
+        return remove(RPOP, key, count, RPUSH);
     }
 
-    private CompletionStage<List<V>> remove(Command pop, String key, int count, Call.Undo<List<V>> undo) {
+    private CompletionStage<List<V>> remove(Command pop, String key, int count, Command push) {
         return calls.take(
                 pop,
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> calls.decodeAll(result.get("values")),
-                late -> late.isEmpty() ? Caller.NOTHING_TAKEN : undo.giveBack(late));
+                giveBackWith(push, key));
+    }
+
+    private Call.Undo<Value> giveBackWith(Command push, String key) {
+        return late -> calls.giveBack(
+                push, key, "values", CollectionCommandSender.taken(late).reversed());
     }
 
     /**
@@ -75,7 +81,7 @@ public final class Lists<V> {
                 Arguments.none().texts("keys", List.of(key)).integer("wait_ms", wait.toMillis()),
                 wait,
                 result -> calls.decodeIfAny(result.get("value")),
-                late -> late.isEmpty() ? Caller.NOTHING_TAKEN : addFirst(key, List.of(late.get())));
+                giveBackWith(LPUSH, key));
     }
 
     /** Moves the first item to the end of another list in one step, and returns it. Waits for one if the source is empty. */

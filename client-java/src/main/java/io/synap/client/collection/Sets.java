@@ -62,7 +62,7 @@ public final class Sets<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> calls.decodeAll(result.get("members")),
-                late -> late.isEmpty() ? Caller.NOTHING_TAKEN : calls.giveBack(late, part -> add(key, part)));
+                late -> calls.giveBack(ADD, key, "members", CollectionCommandSender.taken(late)));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {

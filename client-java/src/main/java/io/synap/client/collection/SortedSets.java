@@ -34,15 +34,15 @@ public final class SortedSets<V> {
 
     /** Adds a member or changes its score. Returns whether it was added. */
     public CompletionStage<Boolean> put(String key, V member, double score) {
-        return add(key, member, score, false);
+        return add(key, calls.encode(member), score, false);
     }
 
-    private CompletionStage<Boolean> add(String key, V member, double score, boolean ifAbsent) {
+    private CompletionStage<Boolean> add(String key, byte[] member, double score, boolean ifAbsent) {
         return calls.call(
                 ZADD,
                 CollectionCommandSender.key(key)
                         .flag("nx", ifAbsent)
-                        .bytes("member", calls.encode(member))
+                        .bytes("member", member)
                         .text("score", CollectionCommandSender.text(score)),
                 result -> result.get("added").integer() > 0);
     }
@@ -131,8 +131,13 @@ public final class SortedSets<V> {
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
                 result -> calls.scored(result.get("members")),
-                late -> CompletableFuture.allOf(late.stream()
-                        .map(each -> add(key, each.member(), each.score(), true).toCompletableFuture())
+                late -> CompletableFuture.allOf(late.get("members").elements().stream()
+                        .map(each -> add(
+                                        key,
+                                        each.get("member").bytes(),
+                                        CollectionCommandSender.score(each.get("score")),
+                                        true)
+                                .toCompletableFuture())
                         .toArray(CompletableFuture[]::new)));
     }
 

@@ -4,12 +4,14 @@ import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.BadFrameException;
+import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.protocol.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,8 @@ public final class Call<T> extends ResponseFuture<T> {
     private Durability durability = Durability.CONFIGURED;
     /** Set before the call is sent. */
     private @Nullable Abandonment<T> abandonment;
+    /** Set before the call is sent. It replaces the undo of the decoded result. */
+    private @Nullable Undo<Value> undoOfAnswer;
 
     /**
      * @param arguments must not be modified any more
@@ -124,6 +128,11 @@ public final class Call<T> extends ResponseFuture<T> {
         abandonment = new Abandonment<>(transport, undo, new AtomicReference<>(Outcome.OPEN));
     }
 
+    void setUndoOfAnswer(Transport transport, Undo<Value> undo) {
+        setUndo(transport, _ -> Caller.NOTHING_TAKEN);
+        undoOfAnswer = undo;
+    }
+
     /** Whether a transport must pass on its answer even if the future is already complete. */
     public boolean needsAnswer() {
         return abandonment != null;
@@ -180,44 +189,51 @@ public final class Call<T> extends ResponseFuture<T> {
         try {
             result = decoder.decode(payload);
         } catch (SynapClientException known) {
-            undecodable(known);
+            undecodable(payload, known);
             return;
         } catch (BadFrameException unexpected) {
-            undecodable(SynapClientException.of(
-                    ClientFault.PROTOCOL_BROKEN,
-                    command + " received the invalid answer: " + unexpected.getMessage(),
-                    unexpected));
+            undecodable(
+                    payload,
+                    SynapClientException.of(
+                            ClientFault.PROTOCOL_BROKEN,
+                            command + " received the invalid answer: " + unexpected.getMessage(),
+                            unexpected));
             return;
         } catch (Throwable failed) {
             // Every exception must complete the call, and the thread must continue.
-            undecodable(SynapClientException.of(ClientFault.CODEC_FAILED, failed.toString(), failed));
+            undecodable(payload, SynapClientException.of(ClientFault.CODEC_FAILED, failed.toString(), failed));
             return;
         }
         if (settle()) {
             super.complete(result);
+        } else if (undoOfAnswer != null) {
+            giveBackAnswer(undoOfAnswer, payload);
         } else {
-            giveBack(result);
+            giveBack(() -> Objects.requireNonNull(abandonment).undo().giveBack(result));
         }
     }
 
-    private void giveBack(T result) {
-        Undo<T> undo = Objects.requireNonNull(abandonment).undo();
+    private void giveBackAnswer(Undo<Value> undo, WireValue payload) {
+        giveBack(() -> undo.giveBack(payload.tree()));
+    }
+
+    private void giveBack(Supplier<CompletionStage<?>> undo) {
         try {
-            var _ = ScopedValue.where(GIVING_BACK, true)
-                    .call(() -> undo.giveBack(result))
-                    .whenComplete((done, failure) -> {
-                        if (failure != null) {
-                            logLoss(failure);
-                        }
-                    });
+            var _ = ScopedValue.where(GIVING_BACK, true).call(undo::get).whenComplete((done, failure) -> {
+                if (failure != null) {
+                    logLoss(failure);
+                }
+            });
         } catch (RuntimeException refused) {
             logLoss(refused);
         }
     }
 
-    private void undecodable(SynapClientException reason) {
+    private void undecodable(WireValue payload, SynapClientException reason) {
         if (settle()) {
             super.completeExceptionally(reason);
+        } else if (undoOfAnswer != null) {
+            giveBackAnswer(undoOfAnswer, payload);
         } else {
             logLoss(reason);
         }

@@ -91,6 +91,14 @@ public final class Caller {
         return send(call);
     }
 
+    /** As {@link #take}, but {@code undo} receives the answer itself, because decoding can fail or lose information. */
+    public <T> CompletionStage<T> takeItems(
+            Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder, Call.Undo<Value> undo) {
+        Call<T> call = newCall(command, arguments, wait, decoder);
+        call.setUndoOfAnswer(transport, undo);
+        return send(call);
+    }
+
     private <T> Call<T> newCall(Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder) {
         long nanos = deadline.plus(wait).plus(durability.timeout()).toNanos();
         return new Call<>(command, arguments, decoder, System.nanoTime() + nanos, !wait.isZero());

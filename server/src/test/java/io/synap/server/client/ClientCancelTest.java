@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
+import io.synap.client.codec.JsonCodec;
 import io.synap.client.collection.Lists;
+import io.synap.client.collection.Scored;
+import io.synap.client.collection.Sets;
+import io.synap.client.collection.SortedSets;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.QueueSettings;
@@ -21,8 +25,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -176,6 +183,60 @@ final class ClientCancelTest {
             var _ = Caller.await(client.lists(Codec.text()).size("large"));
             Eventually.until(() -> items.equals(Caller.await(lists.range("large", 0, -1))));
         }
+    }
+
+    record Task(String name) {}
+
+    /** The codec drops the unknown member of the first item, and cannot decode the second. */
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"name\":\"paint\",\"color\":\"red\"}", "no JSON"})
+    void aCancelledPopGivesBackTheStoredBytes(String item) {
+        try (SynapClient client = client("websocket")) {
+            String list = "list " + item;
+            Lists<String> lists = client.lists(Codec.text());
+            Caller.await(lists.addLast(list, List.of(item)));
+            for (Function<Lists<Task>, CompletionStage<?>> pop : List.<Function<Lists<Task>, CompletionStage<?>>>of(
+                    tasks -> tasks.removeFirst(list, 1),
+                    tasks -> tasks.removeLast(list, 1),
+                    tasks -> tasks.takeFirst(list, LONG))) {
+                cancelAtItsReply(client, codec -> pop.apply(client.lists(codec)));
+                assertThat(Caller.await(lists.range(list, 0, -1))).containsExactly(item);
+            }
+
+            String set = "set " + item;
+            Sets<String> sets = client.sets(Codec.text());
+            Caller.await(sets.add(set, List.of(item)));
+            cancelAtItsReply(client, codec -> client.sets(codec).pop(set, 1));
+            assertThat(Caller.await(sets.members(set))).containsExactly(item);
+
+            String board = "board " + item;
+            SortedSets<String> boards = client.sortedSets(Codec.text());
+            Caller.await(boards.put(board, item, 0.1));
+            cancelAtItsReply(client, codec -> client.sortedSets(codec).popLowest(board, 1));
+            assertThat(Caller.await(boards.range(board, 0, -1))).containsExactly(new Scored<>(item, 0.1));
+        }
+    }
+
+    /** Cancels a pop after the server has executed it, and before its stage completes. */
+    private static void cancelAtItsReply(SynapClient client, Function<Codec<Task>, CompletionStage<?>> pop) {
+        Codec<Task> json = JsonCodec.of(Task.class);
+        CompletableFuture<CompletableFuture<?>> sent = new CompletableFuture<>();
+        Codec<Task> cancelling = new Codec<>() {
+            @Override
+            public byte[] encode(Task task) {
+                return json.encode(task);
+            }
+
+            @Override
+            public Task decode(byte[] bytes) {
+                sent.join().cancel(false);
+                return json.decode(bytes);
+            }
+        };
+        sent.complete(pop.apply(cancelling).toCompletableFuture());
+        assertThatThrownBy(sent.join()::join).isInstanceOf(CancellationException.class);
+        // This reply is handled after that of the pop, so later calls follow the one that gives the item back.
+        var _ = client.kv().blocking().size();
     }
 
     @Test
