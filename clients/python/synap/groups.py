@@ -84,9 +84,29 @@ class Groups(Leases[GroupDelivery]):
             return 0
         return int(self._call("stream.purge", room=room, group=group, offsets=offsets)["purged"])
 
-    def purge_dead_letters(self, room: str, group: str, **filters: int | str) -> int:
-        """Removes all dead letters that match filters such as `reason`, and returns how many."""
-        return int(self._call("stream.purge", room=room, group=group, **filters)["purged"])
+    def purge_dead_letters(
+        self,
+        room: str,
+        group: str,
+        *,
+        offsets: list[int] | None = None,
+        reason: str | None = None,
+        error: str | None = None,
+        died_from_ms: int | None = None,
+        died_before_ms: int | None = None,
+    ) -> int:
+        """Removes the dead letters with these offsets, or else all that match the filters, and returns how many."""
+        purged = self._call(
+            "stream.purge",
+            room=room,
+            group=group,
+            offsets=offsets,
+            reason=reason,
+            error=error,
+            died_from_ms=died_from_ms,
+            died_before_ms=died_before_ms,
+        )
+        return int(purged["purged"])
 
     def worker(
         self,

@@ -86,4 +86,7 @@ class DeadLetterTest(ClientTest):
         until(lambda: groups.redrive_state(room, "g").redriven == 1)
         groups.stop_redrive(room, "g")
         self.assertEqual([groups.remove_dead_letters(room, "g"), groups.remove_dead_letters(room, "g", 0)], [0, 1])
+        with self.assertRaises(TypeError):
+            groups.purge_dead_letters(room, "g", reasons="expired")  # type: ignore[call-arg]
+        self.assertEqual(groups.purge_dead_letters(room, "g", reason="expired"), 0)
         self.assertEqual(groups.purge_dead_letters(room, "g"), 1)

@@ -83,9 +83,29 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
             return 0
         return int((await self._call("stream.purge", room=room, group=group, offsets=offsets))["purged"])
 
-    async def purge_dead_letters(self, room: str, group: str, **filters: int | str) -> int:
-        """Removes all dead letters that match filters such as `reason`, and returns how many."""
-        return int((await self._call("stream.purge", room=room, group=group, **filters))["purged"])
+    async def purge_dead_letters(
+        self,
+        room: str,
+        group: str,
+        *,
+        offsets: list[int] | None = None,
+        reason: str | None = None,
+        error: str | None = None,
+        died_from_ms: int | None = None,
+        died_before_ms: int | None = None,
+    ) -> int:
+        """Removes the dead letters with these offsets, or else all that match the filters, and returns how many."""
+        purged = await self._call(
+            "stream.purge",
+            room=room,
+            group=group,
+            offsets=offsets,
+            reason=reason,
+            error=error,
+            died_from_ms=died_from_ms,
+            died_before_ms=died_before_ms,
+        )
+        return int(purged["purged"])
 
     def worker(
         self,
