@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * A handler of batches throws this if only some of the messages failed. Those are nacked, the others are
- * acknowledged.
+ * acknowledged. If it names a message of another batch, all are nacked.
  */
 public class BatchFailureException extends RuntimeException {
     private final transient List<Delivery<?>> failed;

@@ -150,11 +150,13 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
             List<Held<T>> failed = new ArrayList<>();
             List<Held<T>> succeeded = new ArrayList<>();
             items.forEach(each -> (ids.contains(each.delivery.messageId()) ? failed : succeeded).add(each));
-            succeeded(succeeded);
-            allFailed(failed, reason);
-        } else {
-            allFailed(items, reason);
+            if (failed.size() == ids.size()) {
+                succeeded(succeeded);
+                allFailed(failed, reason);
+                return;
+            }
         }
+        allFailed(items, reason);
     }
 
     private void allFailed(List<Held<T>> items, Throwable reason) {

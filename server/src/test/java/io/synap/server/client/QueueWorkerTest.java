@@ -305,6 +305,22 @@ final class QueueWorkerTest {
     }
 
     @Test
+    void aFailureThatNamesAnotherBatchFailsAll() {
+        queues.create("foreign", IMPATIENT);
+        queues.publishAll("foreign", List.of("a", "b"));
+        Queue<Delivery<String>> seen = new ConcurrentLinkedQueue<>();
+        try (Worker _ = worker("foreign").concurrency(1).handleBatch(1, Duration.ZERO, all -> {
+            seen.addAll(all);
+            if (seen.size() == 2) {
+                throw new BatchFailureException("the previous batch", List.of(seen.element()));
+            }
+        })) {
+            awaitDone("foreign");
+        }
+        assertThat(seen).extracting(Delivery::messageId).containsExactly(1L, 2L, 2L);
+    }
+
+    @Test
     void whatAnAsynchronousHandlerBeginsIsDoneWhenItsStageIs() {
         queues.create("async", IMPATIENT);
         queues.publishAll("async", List.of("a", "b"));
