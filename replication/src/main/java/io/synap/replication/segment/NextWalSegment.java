@@ -10,12 +10,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The next segment, which is prepared while the current one is written. Confined to the log writer's thread. If there
  * is no disk space, preparing is retried until there is.
  */
 public final class NextWalSegment {
+    private static final Logger LOG = LoggerFactory.getLogger(NextWalSegment.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final WalSegmentPreallocator preparer;
@@ -65,6 +68,7 @@ public final class NextWalSegment {
             } catch (ExecutionException e) {
                 if (!isRetried && !FileErrors.isFull(e)) {
                     // The attempt can be old, and its cause gone, such as a lack of file descriptors.
+                    LOG.warn("segment {} of the log could not be prepared; trying once more", number, e.getCause());
                     isRetried = true;
                     prepare(number);
                     continue;
