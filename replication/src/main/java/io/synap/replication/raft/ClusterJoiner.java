@@ -228,7 +228,7 @@ final class ClusterJoiner implements AutoCloseable {
                 group.changeMembers(status.without(self.name()), status);
                 return false;
             }
-            Optional<VoterPromotion.Vacancy> vacancy = membership.state() == State.EMPTY
+            Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(group.id())
                     ? Optional.empty()
                     : promotion.vacancy(group, self.name(), status);
             if (vacancy.isPresent()) {

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A full sync runs without a Raft node, and so without this object: the server restarts as a replica, stays a spare while there is no
  * vacancy, and restarts again. It continues as SYNCED, or with its Raft log if the cluster still lists it. That is the way of EMPTY
- * into an existing cluster, of SYNCED without a vacancy, of a member that lags or has diverged, of REJECTED, and of REMOVED if a spare
- * has replaced it. Otherwise REMOVED stops the server.
+ * into an existing cluster, of SYNCED without a vacancy or from another cluster, of a member that lags or has diverged, of REJECTED,
+ * and of REMOVED if a spare has replaced it. Otherwise REMOVED stops the server.
  */
 final class MemberStateMachine {
     enum State {
@@ -66,6 +66,9 @@ final class MemberStateMachine {
     private static final String JOINING = "JOINING";
     /** Exists while a voter that has lost its data rejoins. */
     private static final String RETURNING = "RETURNING";
+
+    /** Names the cluster of the last full sync, until the server is a voter. */
+    private static final String SYNCED_WITH = "SYNCED";
 
     private final FileStore files;
     private final Path directory;
@@ -135,9 +138,27 @@ final class MemberStateMachine {
         return files.exists(directory.resolve(RETURNING));
     }
 
+    /** Records the cluster of a completed full sync. Without a Raft log, nothing else in the directory names it. */
+    static void markSynced(FileStore files, Path directory, String clusterId) throws IOException {
+        ChecksummedTextFile.write(files, directory, SYNCED_WITH, syncedText(clusterId));
+    }
+
+    /** Whether the data is not known to be that of this cluster, so that the server must not accept its entries. */
+    boolean needsFullSync(String clusterId) throws IOException {
+        Path marker = directory.resolve(SYNCED_WITH);
+        return isIn(State.EMPTY)
+                || (isIn(State.SYNCED)
+                        && !(files.exists(marker)
+                                && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId))));
+    }
+
+    private static String syncedText(String clusterId) {
+        return "synap-synced 1\n" + clusterId + "\n";
+    }
+
     /** Makes a directory that of a voter. */
     static void deleteMarkers(FileStore files, Path directory) throws IOException {
-        for (String name : List.of(RETURNING, JOINING)) {
+        for (String name : List.of(RETURNING, JOINING, SYNCED_WITH)) {
             if (files.exists(directory.resolve(name))) {
                 files.delete(directory.resolve(name));
             }

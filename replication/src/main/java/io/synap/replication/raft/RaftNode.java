@@ -290,15 +290,19 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /**
-     * Stores the Raft configuration after a full sync, which skips the configuration entries. Does nothing for a
-     * directory without a Raft log.
+     * Stores the Raft configuration after a full sync, which skips the configuration entries. A directory without
+     * a Raft log stores only the cluster id.
      *
      * @param appliedIndex what the full sync contains
      */
     public static void installConfiguration(
-            ReplicationStorage data, String self, AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
+            ReplicationStorage data, String clusterId, String self, AppliedIndex appliedIndex, ClusterStatus status)
+            throws IOException {
         Path directory = data.directory();
         RaftGroupId id = clusterIdOf(data.files(), directory);
+        if (id == null || status.member(self).isEmpty()) {
+            MemberStateMachine.markSynced(data.files(), directory, clusterId);
+        }
         if (id == null) {
             return;
         }
@@ -318,6 +322,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             entry.writeTo(out);
         }
         data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
+    }
+
+    /** Whether a directory has a Raft log of this cluster. */
+    public static boolean hasRaftLog(ReplicationStorage data, String clusterId) throws IOException {
+        RaftGroupId id = clusterIdOf(data.files(), data.directory());
+        return id != null && id.getUuid().toString().equals(clusterId);
     }
 
     /** The voters that a directory has last applied. */

@@ -52,6 +52,19 @@ final class MemberStateMachineTest {
     }
 
     @Test
+    void aFullSyncCountsOnlyForItsClusterAndUntilThePromotion() throws IOException {
+        MemberStateMachine member = in(State.SYNCED);
+        assertThat(member.needsFullSync("own")).isTrue();
+        MemberStateMachine.markSynced(new DiskFileStore(), folder, "own");
+        assertThat(member.needsFullSync("own")).isFalse();
+        assertThat(member.needsFullSync("other")).isTrue();
+        assertThat(in(State.EMPTY).needsFullSync("own")).isTrue();
+        member.startCatchUp(() -> {});
+        member.promote();
+        assertThat(in(State.SYNCED).needsFullSync("own")).isTrue();
+    }
+
+    @Test
     void aFailedJoinCanBeRepeated() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         assertThatThrownBy(() -> member.startCatchUp(() -> {

@@ -2,19 +2,30 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterStatus;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.replication.raft.RaftNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.core.node.ReplicationRole;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +63,91 @@ final class ForeignSpareTest {
         }
     }
 
+    @Test
+    void itDoesNotPassForAVoterWhileThereIsNoLeader() throws IOException {
+        try (InProcessServerFixture former = start("a", false, formerLeader)) {
+            write(former, 2_000, "former");
+            try (InProcessServerFixture copy = start("s", true, formerLeader, spare)) {
+                copy.awaitCopyOf(former);
+            }
+        }
+        try (InProcessServerFixture present = start("b", false, leader)) {
+            write(present, 1, "present");
+            SynapServer led = present.server();
+            try (InProcessServerFixture _ = start(folder.resolve("own"), "s", false, leader, spare)) {
+                awaitVote(folder.resolve("own"));
+            }
+            // It loads its data again when it steps down, and does not answer meanwhile.
+            Eventually.until(() -> !present.server().equals(led));
+            assertThat(status().leader()).isEmpty();
+            assertThat(RaftNode.hasRaftLog(
+                            Objects.requireNonNull(present.server().storage().source()), group().id()))
+                    .as("a voter could return from a full sync")
+                    .isTrue();
+            Logger logger =
+                    (Logger) LoggerFactory.getLogger(MemberFullSync.class.getPackageName() + ".SpareLeaderTracker");
+            AtomicInteger polls = new AtomicInteger();
+            AppenderBase<ILoggingEvent> counter = new AppenderBase<>() {
+                @Override
+                protected void append(ILoggingEvent event) {
+                    if (event.getMessage().equals("no leader answers")) {
+                        polls.incrementAndGet();
+                    }
+                }
+            };
+            counter.start();
+            logger.addAppender(counter);
+            logger.setLevel(Level.DEBUG);
+            try (InProcessServerFixture moved = start("s", false, leader, spare)) {
+                BooleanSupplier hasEnded =
+                        () -> moved.server().storage().following().isPrimary();
+                Eventually.until(() -> polls.get() >= 5 || hasEnded.getAsBoolean());
+                assertThat(hasEnded.getAsBoolean())
+                        .as("it has ended its full sync, to vote")
+                        .isFalse();
+            } finally {
+                logger.setLevel(null);
+                logger.detachAppender(counter);
+            }
+        }
+    }
+
+    /** A directory is in this state from the end of a full sync until its server has joined. */
+    @Test
+    void aDirectoryWithoutItsRaftLogGetsAFullSyncBeforeItVotes() throws IOException {
+        try (InProcessServerFixture present = start("b", false, leader)) {
+            write(present, 1, "present");
+            try (InProcessServerFixture former = start(folder.resolve("s"), "a", false, formerLeader)) {
+                write(former, 2_000, "former");
+            }
+            Files.move(folder.resolve("s/consensus"), folder.resolve("consensus"));
+            try (InProcessServerFixture moved = start("s", false, leader, spare)) {
+                awaitVote(folder.resolve("s"));
+                group().transferLeadership("b", 0);
+                Eventually.until(() -> moved.server().storage().node().role() == ReplicationRole.PRIMARY);
+                assertThat(moved.redis("GET", "key0")).isEqualTo("present");
+            }
+        }
+    }
+
+    private RaftGroupClient group() throws IOException {
+        RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(leader)), null);
+        var _ = group.discover(ClusterMember.parse(leader));
+        return group;
+    }
+
+    private ClusterStatus status() {
+        try {
+            return group().status();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private void awaitVote(Path data) {
+        Eventually.until(() -> status().member("s").isPresent() && !Files.exists(data.resolve("JOINING")));
+    }
+
     private void assertNoVote(InProcessServerFixture present) throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger(MemberFullSync.class);
         AtomicBoolean hasWarned = new AtomicBoolean();
@@ -80,8 +176,13 @@ final class ForeignSpareTest {
     }
 
     private InProcessServerFixture start(String name, boolean isSpare, String... nodes) throws IOException {
+        return start(folder.resolve(name), name, isSpare, nodes);
+    }
+
+    private static InProcessServerFixture start(Path data, String name, boolean isSpare, String... nodes)
+            throws IOException {
         return new InProcessServerFixture(
-                folder.resolve(name),
+                data,
                 "cluster.enabled=true",
                 "cluster.spare=" + isSpare,
                 "cluster.node=" + name,

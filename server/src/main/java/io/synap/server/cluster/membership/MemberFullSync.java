@@ -161,10 +161,11 @@ public final class MemberFullSync implements AutoCloseable {
 
     /**
      * The sequences of another cluster's data can be high enough too; only a member that accepts this replica has compared the histories.
-     * Without a leader there is no vacancy, and a voter must return although its source is lost.
+     * Without a leader, a voter must return although its source is lost; its Raft log shows that it is one.
      */
-    private boolean hasClusterData(ClusterStatus status) {
-        return status.leader().isEmpty() || (isSourceMember && replication.isStreaming());
+    private boolean hasClusterData(ClusterStatus status) throws IOException {
+        return (isSourceMember && replication.isStreaming())
+                || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
     }
 
     private boolean canVote(ClusterStatus status) {
@@ -281,7 +282,7 @@ public final class MemberFullSync implements AutoCloseable {
         }
         // In this order: an applied index is only true for data that is on the disk.
         source().log().awaitSynced(source().log().appended());
-        RaftNode.installConfiguration(source(), self, appliedIndex, status);
+        RaftNode.installConfiguration(source(), group.id(), self, appliedIndex, status);
         appliedIndex.write(source().files(), source().directory());
         LOG.info("this server has the data of the cluster, and restarts as a voter");
         follow(stored.following().changed("", false));
