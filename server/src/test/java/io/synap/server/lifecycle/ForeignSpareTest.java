@@ -6,7 +6,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.ClusterQuorumRecovery;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.RaftNode;
@@ -18,6 +25,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -127,6 +136,58 @@ final class ForeignSpareTest {
                 Eventually.until(() -> moved.server().storage().node().role() == ReplicationRole.PRIMARY);
                 assertThat(moved.redis("GET", "key0")).isEqualTo("present");
             }
+        }
+    }
+
+    @Test
+    void aFullSyncThatOutlastsARecoveryEndsAtAnIndexOfTheRecoveredCluster() throws IOException {
+        try (InProcessServerFixture former = start("b", false, leader)) {
+            for (int i = 0; i < 300; i++) {
+                write(former, 1, "former");
+            }
+            try (InProcessServerFixture copy = start("s", true, leader, spare)) {
+                copy.awaitCopyOf(former);
+            }
+        }
+        try (InProcessServerFixture former = startWithoutReplication()) {
+            write(former, 1, "missed");
+        }
+        try (InProcessServerFixture joiner = start("s", false, leader, spare)) {
+            // The joiner learns an applied index, and cannot catch up to it.
+            try (InProcessServerFixture former = startWithoutReplication()) {
+                write(former, 1, "missed");
+                Eventually.holds(() -> !group().spares("b").isEmpty());
+            }
+            recover(folder.resolve("b"));
+            try (InProcessServerFixture recovered = start("b", false, leader)) {
+                write(recovered, 1, "present");
+                Eventually.until(() -> joiner.server().storage().following().isPrimary());
+                String line = Files.readAllLines(folder.resolve("s/AGREED")).get(2);
+                AppliedIndex applied = group().fetchStatus("b").appliedIndex();
+                assertThat(Long.parseLong(line.substring("index ".length())))
+                        .isLessThanOrEqualTo(Objects.requireNonNull(applied).index());
+                awaitVote(folder.resolve("s"));
+            }
+        }
+    }
+
+    private InProcessServerFixture startWithoutReplication() throws IOException {
+        return new InProcessServerFixture(
+                folder.resolve("b"),
+                "replication.enabled=false",
+                "cluster.enabled=true",
+                "cluster.node=b",
+                "cluster.nodes=[" + leader + "]");
+    }
+
+    private static void recover(Path data) throws IOException {
+        DiskFileStore files = new DiskFileStore();
+        SecureRandom random = new SecureRandom();
+        EngineOptions options = new EngineOptions(HashSeed.of(files, data, random), LruLfuMode.LRU, 1 << 20);
+        try (StorageEngine engine = new StorageEngine(options);
+                ClusterQuorumRecovery recovery =
+                        new ClusterQuorumRecovery(files, data, engine, Clock.systemUTC(), random)) {
+            recovery.recover(true);
         }
     }
 

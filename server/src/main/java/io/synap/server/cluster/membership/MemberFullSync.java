@@ -95,6 +95,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     private void run() {
         MemberStatus wanted = null;
+        String clusterId = group.id();
         // The first check is due at once: it fetches the token that the source can require.
         long checked = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         try (leader) {
@@ -105,6 +106,12 @@ public final class MemberFullSync implements AutoCloseable {
                 if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
                     switchSourceIfLost(view);
                     checked = System.nanoTime();
+                }
+                if (!clusterId.equals(group.id())) {
+                    // A recovered cluster continues the sequences, but its Raft log begins again.
+                    clusterId = group.id();
+                    wanted = null;
+                    continue;
                 }
                 if (node.role() != ReplicationRole.REPLICA) {
                     continue;
