@@ -125,6 +125,12 @@ final class MigrationSource {
             writer.supersede(index, leaving, to);
             return;
         }
+        if (step == MigrationTarget.ALREADY_MIGRATED && begun.available() > 0 && begun.readBoolean()) {
+            // This group was restored from a backup of the cutover, and its copy can be the only one.
+            writer.supersede(index, leaving, to);
+            LOG.warn("shard {} has returned since the backup; a take-over by this group serves its copy", index);
+            return;
+        }
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();

@@ -42,7 +42,10 @@ final class MigrationTarget {
     /** A shard that is taken over counts as moved at least so much more often than any group knows. */
     private static final long TAKEN_OVER_MOVES = 1 << 16;
 
-    /** The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, except from earlier versions. */
+    /**
+     * The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, and whether the shard has returned
+     * to the sender. Earlier versions omit them.
+     */
     static final long ALREADY_MIGRATED = -1;
 
     /** Action after a chunk. */
@@ -100,8 +103,12 @@ final class MigrationTarget {
         lastRequestNanos.set(index, System.nanoTime());
         long[] step = {ALREADY_MIGRATED};
         long[] moves = new long[1];
+        boolean[] hasReturned = new boolean[1];
         writer.commit(1L << index, operations -> {
-            moves[0] = shard.placement().moves();
+            ShardPlacement current = shard.placement();
+            moves[0] = current.moves();
+            boolean isElsewhere = current.state() == State.AWAY || current.state() == State.ARRIVING;
+            hasReturned[0] = isElsewhere && current.group() == arriving.group();
             if (shard.placement().moves() <= arriving.moves()) {
                 if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException(
@@ -121,6 +128,7 @@ final class MigrationTarget {
         return out -> {
             out.writeLong(step[0]);
             out.writeLong(moves[0]);
+            out.writeBoolean(hasReturned[0]);
         };
     }
 

@@ -246,6 +246,33 @@ class RestoredGroupFenceTest {
         assertKeptButRefused(2, "left");
     }
 
+    @Test
+    void backupOfACutoverKeepsAShardThatHasReturnedSince() throws Exception {
+        int shard = ShardGroupCluster.shardOf("left");
+        groups.stop(2);
+        new ShardMigrationCommitter(groups.node(1))
+                .setPlacement(shard, ShardPlacement.FIRST, new ShardPlacement(State.LEAVING, 2, 1));
+        groups.stop(1);
+        BackupCreator.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("cutover"));
+        groups.start(2);
+        groups.start(1);
+        groups.awaitLeader(2);
+        groups.awaitLeader(1);
+        groups.awaitKnown(2);
+        Shard former = groups.node(1).engine().shard(shard);
+        Eventually.until(() -> former.placement().state() == State.AWAY);
+        groups.move("{left}", 1);
+        restoreFolder("cutover", "restored");
+
+        startRestored(true);
+
+        Shard copy = groups.node(1).engine().shard(shard);
+        Eventually.until(() -> copy.placement().state() != State.LEAVING);
+        assertThat(copy.keyCount()).isOne();
+        Eventually.untilAskingRarely(() -> takeOver("\"lost\":[]").startsWith("200"));
+        Eventually.untilAskingRarely(() -> "old".equals(groups.call(1, "GET", "{left}key")));
+    }
+
     private void assertKeptButRefused(int group, String tag) {
         Shard shard = groups.node(group).engine().shard(ShardGroupCluster.shardOf(tag));
         Eventually.until(() -> groups.server(group).failed()
