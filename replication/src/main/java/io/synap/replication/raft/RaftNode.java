@@ -3,6 +3,7 @@ package io.synap.replication.raft;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
@@ -328,6 +329,16 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     public static boolean hasRaftLog(ReplicationStorage data, String clusterId) throws IOException {
         RaftGroupId id = clusterIdOf(data.files(), data.directory());
         return id != null && id.getUuid().toString().equals(clusterId);
+    }
+
+    /** Whether a directory has applied a later entry of this cluster, and its data still contains that entry. */
+    public static boolean hasAppliedAfter(ReplicationStorage data, String clusterId, long index) throws IOException {
+        AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
+        if (own == null || own.index() <= index) {
+            return false;
+        }
+        ShardSequenceVector sequences = own.sequences();
+        return sequences != null && sequences.isWithin(data.sequences());
     }
 
     /** The voters that a directory has last applied. */

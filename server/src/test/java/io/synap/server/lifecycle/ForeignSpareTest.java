@@ -11,6 +11,8 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterQuorumRecovery;
@@ -162,13 +164,44 @@ final class ForeignSpareTest {
             try (InProcessServerFixture recovered = start("b", false, leader)) {
                 write(recovered, 1, "present");
                 Eventually.until(() -> joiner.server().storage().following().isPrimary());
-                String line = Files.readAllLines(folder.resolve("s/AGREED")).get(2);
                 AppliedIndex applied = group().fetchStatus("b").appliedIndex();
-                assertThat(Long.parseLong(line.substring("index ".length())))
+                assertThat(storedIndex("s"))
                         .isLessThanOrEqualTo(Objects.requireNonNull(applied).index());
                 awaitVote(folder.resolve("s"));
             }
         }
+    }
+
+    @Test
+    void aVoterKeepsItsAppliedIndexIfTheOnlyOtherMemberHasAnEarlierOne() throws IOException {
+        try (InProcessServerFixture first = start("b", false, leader)) {
+            write(first, 1, "early");
+        }
+        byte[] checkpoint = Files.readAllBytes(folder.resolve("b/AGREED"));
+        try (InProcessServerFixture first = start("b", false, leader)) {
+            write(first, 1, "late");
+            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+                awaitVote(folder.resolve("s"));
+            }
+        }
+        // As after a crash before the next checkpoint.
+        Files.write(folder.resolve("b/AGREED"), checkpoint);
+        long own = storedIndex("s");
+        assertThat(own).isGreaterThan(storedIndex("b"));
+        try (InProcessServerFixture _ = start("b", false, leader)) {
+            String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
+            ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
+            following.write(new DiskFileStore(), folder.resolve("s"));
+            try (InProcessServerFixture voter = start("s", false, leader, spare)) {
+                Eventually.until(() -> voter.server().storage().following().isPrimary());
+                assertThat(storedIndex("s")).isGreaterThanOrEqualTo(own);
+            }
+        }
+    }
+
+    private long storedIndex(String name) throws IOException {
+        String line = Files.readAllLines(folder.resolve(name + "/AGREED")).get(2);
+        return Long.parseLong(line.substring("index ".length()));
     }
 
     private InProcessServerFixture startWithoutReplication() throws IOException {

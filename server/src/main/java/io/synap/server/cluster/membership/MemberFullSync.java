@@ -289,8 +289,11 @@ public final class MemberFullSync implements AutoCloseable {
         }
         // In this order: an applied index is only true for data that is on the disk.
         source().log().awaitSynced(source().log().appended());
-        RaftNode.installConfiguration(source(), group.id(), self, appliedIndex, status);
-        appliedIndex.write(source().files(), source().directory());
+        // Without a leader the index can be that of a member that lags, and precede the Raft log of this voter.
+        if (status.member(self).isEmpty() || !RaftNode.hasAppliedAfter(source(), group.id(), appliedIndex.index())) {
+            RaftNode.installConfiguration(source(), group.id(), self, appliedIndex, status);
+            appliedIndex.write(source().files(), source().directory());
+        }
         LOG.info("this server has the data of the cluster, and restarts as a voter");
         follow(stored.following().changed("", false));
     }
