@@ -43,8 +43,8 @@ final class MigrationTarget {
     private static final long TAKEN_OVER_MOVES = 1 << 16;
 
     /**
-     * The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, and whether the shard has returned
-     * to the sender. Earlier versions omit them.
+     * The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, and whether the
+     * shard has returned to the sender. Earlier versions omit them.
      */
     static final long ALREADY_MIGRATED = -1;
 
