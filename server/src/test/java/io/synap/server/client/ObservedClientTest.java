@@ -37,12 +37,9 @@ final class ObservedClientTest {
                         new ClientOptions().endpoint(network.endpoint()).observer(new MicrometerObserver(registry)))) {
             client.kv().blocking().set("a", "1");
             client.kv().blocking().set("a", "2");
-            assertThat(registry.get("synap.client.calls")
-                            .tag("command", "kv.set")
-                            .tag("outcome", "ok")
-                            .timer()
-                            .count())
-                    .isEqualTo(2);
+            // The caller can continue before the observer has run.
+            Eventually.until(() -> registry.find("synap.client.calls").tag("command", "kv.set").tag("outcome", "ok").timers().stream()
+                    .anyMatch(timer -> timer.count() == 2));
             assertThat(connections("opened")).isEqualTo(1);
             assertThat(connections("lost")).isZero();
             network.refuse();
