@@ -38,8 +38,9 @@ final class ObservedClientTest {
             client.kv().blocking().set("a", "1");
             client.kv().blocking().set("a", "2");
             // The caller can continue before the observer has run.
-            Eventually.until(() -> registry.find("synap.client.calls").tag("command", "kv.set").tag("outcome", "ok").timers().stream()
-                    .anyMatch(timer -> timer.count() == 2));
+            Eventually.until(() ->
+                    registry.find("synap.client.calls").tag("command", "kv.set").tag("outcome", "ok").timers().stream()
+                            .anyMatch(timer -> timer.count() == 2));
             assertThat(connections("opened")).isEqualTo(1);
             assertThat(connections("lost")).isZero();
             network.refuse();

@@ -40,6 +40,7 @@ class ClusterJoinTest {
     }
 
     @Test
+    @Tag("nightly")
     void aServerThatWasKilledWhileItJoinedContinues() {
         // The leader does not reach it at this address of the loopback, so it accepts entries and gets none.
         members.start(3, "cluster.host=127.0.0.2");

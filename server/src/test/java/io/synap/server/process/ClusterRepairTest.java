@@ -126,6 +126,7 @@ class ClusterRepairTest {
     }
 
     @Test
+    @Tag("nightly")
     void aMemberReturnsAtAnotherAddress() throws IOException {
         members.move(AWAY);
 
@@ -135,6 +136,7 @@ class ClusterRepairTest {
     }
 
     @Test
+    @Tag("nightly")
     void onlyTheMemberWithTheFolderOfAnEarlierClusterStops() throws Exception {
         members.close();
         Path earlier = Files.move(members.data(AWAY), folder.resolve("earlier"));
@@ -154,6 +156,7 @@ class ClusterRepairTest {
     }
 
     @Test
+    @Tag("nightly")
     void aMemberThatNeedsDeletedEntriesReturnsWhileClientsWrite() throws IOException {
         members.purgeRaftLog();
 

@@ -104,6 +104,7 @@ class ClusterUpgradeTest {
     }
 
     @Test
+    @Tag("nightly")
     void aMemberWithLowerLimitsHasAllData() {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;
