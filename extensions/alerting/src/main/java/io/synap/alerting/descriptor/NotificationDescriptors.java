@@ -129,7 +129,7 @@ public final class NotificationDescriptors {
                     NOTIFICATION_ID,
                     string("status", "How the attempt has ended within 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
-                    optional(string("error", "Why it has failed.")))
+                    optional(string("error", "Why it has failed or waits.")))
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
                     "logs.list_dead_notifications", "Lists what a channel has not delivered.")

@@ -109,9 +109,10 @@ final class NotificationDeliveryCommands {
             throw new InterruptedIOException();
         }
         ObjectNode json = SnakeCaseJson.object().put("id", example.id());
-        json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
-        attempt.map(NotificationWorker.Attempt::error)
-                .ifPresent(error -> json.put("status", "failed").put("error", error));
+        Optional<String> error = attempt.map(NotificationWorker.Attempt::error);
+        boolean waits = attempt.map(NotificationWorker.Attempt::isPostponed).orElse(true);
+        json.put("status", waits ? "waiting" : error.isPresent() ? "failed" : "delivered");
+        error.ifPresent(text -> json.put("error", text));
         return ExtensionReply.of(json);
     }
 

@@ -46,8 +46,9 @@ final class NotificationWorker {
      * The end of an attempt.
      *
      * @param error null if the notification was delivered
+     * @param isPostponed whether the server's own limit has refused it, so that the attempt does not count
      */
-    record Attempt(long messageId, long timeMs, @Nullable String error) {}
+    record Attempt(long messageId, long timeMs, @Nullable String error, boolean isPostponed) {}
 
     private final LogProjectStore store;
     private final NotificationSender sender;
@@ -167,12 +168,12 @@ final class NotificationWorker {
             for (AlertTransitionBatch rule : firing.get()) {
                 for (AlertNotification page : rule.pages()) {
                     sender.send(channel.get(), SnakeCaseJson.write(page), new DeliveryProgress(), () -> {});
-                    ended(new Attempt(NO_MESSAGE, store.nowMillis(), null));
+                    ended(new Attempt(NO_MESSAGE, store.nowMillis(), null, false));
                 }
             }
         } catch (IOException | SynapException failed) {
             counters.failedDeliveries.increment();
-            ended(new Attempt(NO_MESSAGE, store.nowMillis(), error(failed)));
+            ended(new Attempt(NO_MESSAGE, store.nowMillis(), error(failed), false));
         }
     }
 
@@ -226,7 +227,7 @@ final class NotificationWorker {
             retry(channel.get(), delivery, progress, error);
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
-        ended(new Attempt(delivery.messageId(), store.nowMillis(), error));
+        ended(new Attempt(delivery.messageId(), store.nowMillis(), error, isFull));
         pause(channel, pause);
     }
 

@@ -223,6 +223,25 @@ class FullMemoryTest {
     }
 
     @Test
+    void aTestNotificationThatWaitsForMemoryHasNotFailed() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
+            sendAll(server, "201", """
+                POST /projects {'id':'p'}
+                POST /projects/p/alerts/channels {'id':'c','type':'room','room':'told','backoff_ms':100}
+                """);
+            fill(server);
+
+            assertThat(server.send("POST", "/api/v1/projects/p/alerts/channels/c/test", "{}")
+                            .text())
+                    .contains("\"status\":\"waiting\"");
+
+            setMemoryMax(server, "64mb");
+            Eventually.untilAskingRarely(
+                    () -> server.get("/api/v1/streams/told/events").text().contains("This is a test"));
+        }
+    }
+
+    @Test
     void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
