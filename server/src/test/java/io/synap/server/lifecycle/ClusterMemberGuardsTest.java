@@ -83,14 +83,18 @@ class ClusterMemberGuardsTest {
     @Test
     void theJavaClientResubscribesWhenTheLeaderHasHeapAgain() throws Exception {
         String member = cluster.followers().getFirst();
+        JsonWebSocketClient witness = cluster.socket(member, "/ws");
+        // A member refuses subscriptions for a second after the full heap of another test.
+        Eventually.holds(() -> witness.ask("pubsub.subscribe", "{'topics':['peak']}")
+                .path("success")
+                .asBoolean());
         ClientOptions options = new ClientOptions()
                 .endpoint("127.0.0.1:" + cluster.member(member).httpPort())
                 .key(InProcessCluster.KEY);
         try (SynapClient client = SynapClient.connect(options);
                 LiveItems<PubSubItem<String>> items = Live.items(client.pubsub().subscribe("peak"))) {
             BlockingPubSub<String> pubsub = client.pubsub().blocking();
-            Eventually.until(() -> pubsub.subscribers("peak") == 1);
-            JsonWebSocketClient witness = cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'topics':['peak']}");
+            Eventually.until(() -> pubsub.subscribers("peak") == 2);
             try (FakeHeap heap = new FakeHeap()) {
                 heap.collected(70, 0);
                 cluster.transferTo(cluster.followers().getLast());
