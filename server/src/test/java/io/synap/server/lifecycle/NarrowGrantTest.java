@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.server.core.account.AccountFixture;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.change.ChangeOptions;
@@ -46,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class NarrowGrantTest {
     private static final String ADMIN_KEY = "the key of the administrator";
-    private static final AccountWriter.Author BY = new AccountWriter.Author("test", "");
+    private static final AccountWriter.Author BY = AccountFixture.TEST;
     private static final int REPLY_MILLIS_MAX = 15_000;
 
     private static SynapServer server;

@@ -87,7 +87,7 @@ class RedisPermissionTest {
                         "pubsub.notify_keyspace_events=KEA"));
         server = TestServer.start(config);
         AccountWriter changes = server.accounts().changes();
-        AccountWriter.Author by = new AccountWriter.Author("test", "");
+        AccountWriter.Author by = AccountFixture.TEST;
         List<PermissionGrant> others = AccountFixture.granted("other*");
         List<PermissionGrant> all = AccountFixture.granted("*");
         changes.createUser(by, "admin", PASSWORD, List.of("admin"), List.of())
@@ -111,6 +111,16 @@ class RedisPermissionTest {
                                         List.of(
                                                 PermissionGrant.of("pubsub", List.of("read")),
                                                 PermissionGrant.of("kv:heard*", List.of("read"))))
+                                .toCompletableFuture(),
+                        changes.createUser(
+                                        by,
+                                        "publisher",
+                                        PASSWORD,
+                                        List.of(),
+                                        List.of(
+                                                PermissionGrant.of("kv", List.of("read", "write")),
+                                                PermissionGrant.of("pubsub", List.of("write")),
+                                                PermissionGrant.of("stream:open", List.of("write"))))
                                 .toCompletableFuture(),
                         changes.createUser(by, "right", PASSWORD, List.of(), all)
                                 .toCompletableFuture(),
@@ -192,6 +202,16 @@ class RedisPermissionTest {
             assertThat(client.call("EVAL", publishes, "0", "mine")).isEqualTo(0L);
             assertThat(client.call("EVAL", publishes, "0", "other")).isEqualTo(1L);
             assertThat(client.call("FUNCTION", "FLUSH")).asString().contains("NOPERM");
+        }
+    }
+
+    @Test
+    void aScriptLearnsThatItMayNotPublishToARoom() throws IOException {
+        try (RespClient client = client("publisher")) {
+            String check = "return redis.acl_check_cmd('spublish', unpack(ARGV)) and 1 or 0";
+            assertThat(client.call("EVAL", check, "0", "closed", "message")).isEqualTo(1L);
+            assertThat(client.call("EVAL", check, "0", "open", "event", "data")).isEqualTo(1L);
+            assertThat(client.call("EVAL", check, "0", "closed", "event", "data")).isEqualTo(0L);
         }
     }
 
@@ -308,7 +328,7 @@ class RedisPermissionTest {
     @Test
     void aSubscriberIsDisconnectedWhenItsPermissionsEnd() throws IOException {
         AccountWriter changes = server.accounts().changes();
-        AccountWriter.Author by = new AccountWriter.Author("test", "");
+        AccountWriter.Author by = AccountFixture.TEST;
         changes.createUser(by, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
                 .toCompletableFuture()
                 .join();

@@ -50,11 +50,6 @@ public final class AccountWriter {
 
     /** Who changes an account. The user and the address are for the audit log. */
     public record Author(String user, String address, ClientIdentity client) {
-        /** An author with every permission. */
-        public Author(String user, String address) {
-            this(user, address, ClientIdentity.SERVER);
-        }
-
         public static Author of(ClientIdentity client, String address) {
             return new Author(client.user(), address, client);
         }

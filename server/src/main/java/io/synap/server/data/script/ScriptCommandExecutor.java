@@ -1,5 +1,7 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
@@ -12,9 +14,7 @@ import io.synap.server.transport.resp.RespCaller;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespEventLoop;
-import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -138,11 +138,13 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         }
         ClientIdentity identity = caller().client().identity();
         ResourceAccessFilter names = ResourceAccessFilter.of(command.spec(), identity.rights());
-        List<Integer> named = command.publishes() && arguments.count() > 1
-                ? List.of(1)
-                : RespKeyArguments.keys(command.spec().keys(), arguments, 0);
         boolean isAllowed = AccessControl.admits(command.spec(), identity)
-                && named.stream().allMatch(key -> names.contains(arguments.address(key), arguments.length(key)));
+                && command.resourceNames(arguments).stream()
+                        .allMatch(name -> names.contains(arguments.address(name), arguments.length(name)));
+        if (command.publishesToRoom()) {
+            isAllowed &= names.rights()
+                    .allow(PermissionDomain.STREAM, Permission.WRITE, arguments.address(1), arguments.length(1));
+        }
         return line(isAllowed ? ":1" : ":0");
     }
 

@@ -144,14 +144,14 @@ final class FastPath {
         if (client == null || control.refusal(CommandCatalogue.ALL.get(command), client) != null) {
             return false;
         }
-        client.counted(true);
+        client.rateLimitCharged(true);
         return true;
     }
 
     private void executed(String command) {
         last = command;
         if (hasRules && client != null) {
-            client.counted(false);
+            client.rateLimitCharged(false);
         }
     }
 

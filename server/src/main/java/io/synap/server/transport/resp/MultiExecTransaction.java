@@ -17,7 +17,6 @@ import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.key.RespKeyArguments;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,14 +102,10 @@ public final class MultiExecTransaction {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         if (!call.allowed().isAll()) {
-            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
+            command.resourceNames(arguments).forEach(name -> call.allowed().require(call.argument(name)));
         }
-        if (command.publishes()) {
-            call.allowed().require(call.argument(1));
-            if (command.writes()) {
-                // SPUBLISH to a room needs this beside the permission of its descriptor.
-                call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
-            }
+        if (command.publishesToRoom()) {
+            call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {

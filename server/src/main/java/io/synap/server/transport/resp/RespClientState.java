@@ -43,7 +43,7 @@ public final class RespClientState implements AccessControl.Client {
     private @Nullable List<String> handshake;
 
     /** Whether the rate limit has counted the present command on the {@link FastPath}, which can still leave it to the parser. */
-    private boolean counted;
+    private boolean rateLimitCharged;
 
     private boolean runsOnMember;
     private @Nullable MultiExecTransaction transaction;
@@ -257,15 +257,15 @@ public final class RespClientState implements AccessControl.Client {
         handshake = null;
     }
 
-    void counted(boolean already) {
-        counted = already;
+    void rateLimitCharged(boolean charged) {
+        rateLimitCharged = charged;
     }
 
     /** A tunnel does not mark the end of its handshake, so any other command ends it. */
     @Override
     public boolean countsInRateLimit(CommandSpec command) {
-        if (counted) {
-            counted = false;
+        if (rateLimitCharged) {
+            rateLimitCharged = false;
             return false;
         }
         if (handshake != null && !handshake.remove(command.redisName())) {

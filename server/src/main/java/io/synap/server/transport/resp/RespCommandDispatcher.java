@@ -107,7 +107,7 @@ final class RespCommandDispatcher {
             refuse(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
         } finally {
             // The command may not have reached the rate limit.
-            connection.client().counted(false);
+            connection.client().rateLimitCharged(false);
         }
         end(connection, command, arguments, reply.errors() != errors);
         return true;

@@ -4,6 +4,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -76,6 +77,16 @@ public record RespCommandEntry(
     /** Whether it publishes a message. Redis also sends these commands to replicas, as it does writes. */
     public boolean publishes() {
         return lowerName.equals("publish") || lowerName.equals("spublish");
+    }
+
+    /** Whether it is SPUBLISH to a room, which needs the permission to write the room beside that of its descriptor. */
+    public boolean publishesToRoom() {
+        return writes && publishes();
+    }
+
+    /** The indexes of the arguments that access control checks: its keys, or its channel. */
+    public List<Integer> resourceNames(RespArguments arguments) {
+        return publishes() && arguments.count() > 1 ? List.of(1) : RespKeyArguments.keys(spec.keys(), arguments, 0);
     }
 
     /** Whether it is refused to subscribers that use RESP2. Subcommands check this themselves. */

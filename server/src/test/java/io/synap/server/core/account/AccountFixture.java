@@ -26,7 +26,7 @@ public final class AccountFixture implements AutoCloseable {
     static final String SECRET = "a secret that the application knows too";
     public static final String PASSWORD = "correct horse";
     static final String HOME = "127.0.0.1";
-    static final Author TEST = new Author("test", HOME);
+    public static final Author TEST = new Author("test", HOME, ClientIdentity.SERVER);
     static final long TOKEN_SECONDS_MAX = 3600;
 
     public final SteppedClock clock = new SteppedClock();

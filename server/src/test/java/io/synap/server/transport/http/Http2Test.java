@@ -8,7 +8,6 @@ import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountFixture;
-import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.tls.CertificateReloader;
@@ -201,7 +200,7 @@ class Http2Test {
         server.awaitWaiters(2);
         lab.accounts
                 .changes()
-                .setRights(new Author("root", ""), "zoe", List.of("reader"), List.of())
+                .setRights(AccountFixture.TEST, "zoe", List.of("reader"), List.of())
                 .toCompletableFuture()
                 .join();
         assertThatThrownBy(own::join).isInstanceOf(CompletionException.class).hasMessageContaining("RST_STREAM");

@@ -3,7 +3,6 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.core.account.AccountFixture;
-import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.DelayedAuthenticator;
@@ -143,7 +142,7 @@ class WebSocketLoginTest {
             server.awaitWaiters(1);
             lab.accounts
                     .changes()
-                    .setRights(new Author("root", ""), zoe.name(), List.of("reader"), List.of())
+                    .setRights(AccountFixture.TEST, zoe.name(), List.of("reader"), List.of())
                     .toCompletableFuture()
                     .join();
             assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
@@ -160,7 +159,7 @@ class WebSocketLoginTest {
                 .toList();
         lab.accounts
                 .changes()
-                .setRights(new Author("root", ""), user, List.of(), grants)
+                .setRights(AccountFixture.TEST, user, List.of(), grants)
                 .toCompletableFuture()
                 .join();
     }
