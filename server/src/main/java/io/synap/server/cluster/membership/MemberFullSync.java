@@ -101,7 +101,7 @@ public final class MemberFullSync implements AutoCloseable {
         try (leader) {
             leader.start();
             while (awaitPoll()) {
-                isAccepted |= isSourceMember && replication.isStreaming();
+                isAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView view = leader.poll(source().sequences(), isAccepted);
                 if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
                     switchSourceIfLost(view);
@@ -171,8 +171,11 @@ public final class MemberFullSync implements AutoCloseable {
      * Without a leader, a voter must return although its source is lost; its Raft log shows that it is one.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
-        return (isSourceMember && replication.isStreaming())
-                || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
+        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
+    }
+
+    private boolean isStreamingFromMember() {
+        return isSourceMember && replication.isStreaming();
     }
 
     private boolean canVote(ClusterStatus status) {
