@@ -90,6 +90,16 @@ final class RaftLogSegment {
         }
     }
 
+    /** The index at which the files begin; {@link Long#MAX_VALUE} if there are none. */
+    static long firstIndex(Path folder) throws IOException {
+        List<Path> files = after(folder, -1);
+        if (files.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        String name = files.getFirst().getFileName().toString();
+        return Long.parseLong(name.substring(name.lastIndexOf('_') + 1).split("-", 2)[0]);
+    }
+
     private static long lastIndexMax(Path file) {
         String name = file.getFileName().toString();
         Matcher closed = CLOSED.matcher(name);

@@ -341,6 +341,15 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         return sequences != null && sequences.isWithin(data.sequences());
     }
 
+    /** Whether the data or the Raft log of a directory has each entry after this index that the directory has applied. */
+    public static boolean canResumeAt(ReplicationStorage data, String clusterId, long index) throws IOException {
+        AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
+        return own == null
+                || own.index() <= index
+                || hasAppliedAfter(data, clusterId, index)
+                || RaftLogSegment.firstIndex(data.directory().resolve(AppliedIndex.RAFT_DIRECTORY)) <= index + 1;
+    }
+
     /** The voters that a directory has last applied. */
     static List<ClusterMember> storedMembers(Path directory, RaftGroupId id) throws IOException {
         Path file = folder(directory, id).resolve(MEMBERS);

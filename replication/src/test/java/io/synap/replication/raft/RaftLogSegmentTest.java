@@ -88,6 +88,17 @@ final class RaftLogSegmentTest {
     }
 
     @Test
+    void theLogBeginsWithItsOldestFile() throws IOException {
+        Path open = Files.move(file, file.resolveSibling("log_inprogress_100"));
+        assertThat(RaftLogSegment.firstIndex(folder)).isEqualTo(100);
+        Path closed = Files.createFile(file.resolveSibling("log_20-99"));
+        assertThat(RaftLogSegment.firstIndex(folder)).isEqualTo(20);
+        Files.delete(open);
+        Files.delete(closed);
+        assertThat(RaftLogSegment.firstIndex(folder)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void theEndOfAFileWithLargeEntriesCanBeRead() throws IOException {
         long size = Files.size(file);
         RaftLogSegment.repair(folder, -1);

@@ -10,6 +10,7 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
@@ -199,6 +200,51 @@ final class ForeignSpareTest {
         }
     }
 
+    @Test
+    void aDivergedVoterWaitsIfItsRaftLogBeginsAfterTheIndexOfItsSource() throws IOException {
+        try (InProcessServerFixture first = start("b", false, leader)) {
+            write(first, 1, "early");
+        }
+        byte[] checkpoint = Files.readAllBytes(folder.resolve("b/AGREED"));
+        try (InProcessServerFixture first = start("b", false, leader)) {
+            write(first, 1, "late");
+            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+                awaitVote(folder.resolve("s"));
+            }
+        }
+        // As after a crash before the next checkpoint, with operations that only the other voter has applied.
+        Files.write(folder.resolve("b/AGREED"), checkpoint);
+        long own = storedIndex("s");
+        DiskFileStore files = new DiskFileStore();
+        new AppliedIndex(2, own, 2, 1, ShardSequenceVector.of(_ -> 1_000)).write(files, folder.resolve("s"));
+        Logger logger = (Logger) LoggerFactory.getLogger(MemberFullSync.class);
+        AtomicBoolean hasWarned = new AtomicBoolean();
+        AppenderBase<ILoggingEvent> warnings = watch(logger, "entries that it had applied", hasWarned);
+        try (InProcessServerFixture _ = start("b", false, leader)) {
+            String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
+            ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
+            FullSyncReceiver.quarantine(files, folder.resolve("s"), following, Clock.systemUTC());
+            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+                Eventually.holds(() -> hasWarned.get() || storedIndex("s") != own);
+                assertThat(storedIndex("s")).isEqualTo(own);
+            }
+        } finally {
+            logger.detachAppender(warnings);
+        }
+    }
+
+    private static AppenderBase<ILoggingEvent> watch(Logger logger, String text, AtomicBoolean isLogged) {
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                isLogged.compareAndSet(false, event.getMessage().contains(text));
+            }
+        };
+        appender.start();
+        logger.addAppender(appender);
+        return appender;
+    }
+
     private long storedIndex(String name) throws IOException {
         String line = Files.readAllLines(folder.resolve(name + "/AGREED")).get(2);
         return Long.parseLong(line.substring("index ".length()));
@@ -245,14 +291,7 @@ final class ForeignSpareTest {
     private void assertNoVote(InProcessServerFixture present) throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger(MemberFullSync.class);
         AtomicBoolean hasWarned = new AtomicBoolean();
-        AppenderBase<ILoggingEvent> warnings = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                hasWarned.compareAndSet(false, event.getMessage().contains("from another cluster"));
-            }
-        };
-        warnings.start();
-        logger.addAppender(warnings);
+        AppenderBase<ILoggingEvent> warnings = watch(logger, "from another cluster", hasWarned);
         try (InProcessServerFixture moved = start("s", false, leader, spare)) {
             // This takes several polls of the leader, each of which can promote the spare.
             Eventually.until(hasWarned::get);

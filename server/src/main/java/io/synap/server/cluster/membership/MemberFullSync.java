@@ -59,6 +59,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     private boolean hasLoggedStandby;
     private boolean hasLoggedMissingFiles;
+    private boolean hasLoggedMissingEntries;
     private int fastPollsLeft;
 
     /**
@@ -121,8 +122,13 @@ public final class MemberFullSync implements AutoCloseable {
                 }
                 if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
                     ClusterStatus status = view == null ? status() : view.status();
-                    if (status != null && hasClusterData(status) && canVote(status) && hasHistoryFiles()) {
-                        join(Objects.requireNonNull(wanted.appliedIndex()), status);
+                    AppliedIndex index = Objects.requireNonNull(wanted.appliedIndex());
+                    if (status != null
+                            && hasClusterData(status)
+                            && canVote(status)
+                            && hasHistoryFiles()
+                            && canResumeAt(index)) {
+                        join(index, status);
                         return;
                     }
                     wanted = null;
@@ -205,6 +211,16 @@ public final class MemberFullSync implements AutoCloseable {
             hasLoggedMissingFiles = true;
         }
         return complete;
+    }
+
+    /** A diverged voter has discarded its data, and without a leader its source can have less. */
+    private boolean canResumeAt(AppliedIndex index) throws IOException {
+        boolean resumes = RaftNode.canResumeAt(source(), group.id(), index.index());
+        if (!resumes && !hasLoggedMissingEntries) {
+            LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
+            hasLoggedMissingEntries = true;
+        }
+        return resumes;
     }
 
     /**
