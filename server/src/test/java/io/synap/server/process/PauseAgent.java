@@ -1,5 +1,6 @@
 package io.synap.server.process;
 
+import io.synap.server.process.MethodEntryTransformer.Hook;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassTransform;
@@ -25,34 +26,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the {@link PausePoint}s to the classes of a member. It delays threads, and changes no value and no decision. Thread-safe. */
-public final class PauseAgent implements ClassFileTransformer {
-    /** Code that runs at the entry of a method, which is named as in a {@link PausePoint}. */
-    private record Hook(String owner, String method, Consumer<CodeBuilder> code) implements CodeTransform {
-        boolean matches(MethodModel candidate) {
-            String signature = candidate.methodName().stringValue()
-                    + candidate.methodType().stringValue();
-            return signature.startsWith(method.contains("(") ? method : method + "(");
-        }
-
-        @Override
-        public void atStart(CodeBuilder builder) {
-            code.accept(builder);
-        }
-
-        @Override
-        public void accept(CodeBuilder builder, CodeElement element) {
-            builder.with(element);
-        }
-    }
-
+public final class PauseAgent {
     private static final String SERVICE = "org/apache/ratis/grpc/server/GrpcServerProtocolService";
 
     private static volatile PausePointController pauses = new PausePointController(Path.of("."));
     private static volatile String member = "";
 
-    private final List<Hook> hooks = new ArrayList<>();
+    private PauseAgent() {}
 
-    private PauseAgent() {
+    private static List<Hook> hooks() {
+        List<Hook> hooks = new ArrayList<>();
         for (PausePoint point : PausePoint.values()) {
             hooks.add(new Hook(point.owner, point.method, code -> call(code.ldc(point.name()), "reach")));
         }
@@ -68,6 +51,7 @@ public final class PauseAgent implements ClassFileTransformer {
                     "around",
                     code -> code.aload(1).areturn()));
         }
+        return hooks;
     }
 
     private static void call(CodeBuilder code, String method) {
@@ -81,21 +65,7 @@ public final class PauseAgent implements ClassFileTransformer {
     public static void premain(String data, Instrumentation classes) {
         pauses = new PausePointController(Objects.requireNonNull(Path.of(data).getParent()));
         member = Path.of(data).getFileName().toString();
-        classes.addTransformer(new PauseAgent());
-    }
-
-    @Override
-    public byte @Nullable [] transform(
-            ClassLoader loader, String name, Class<?> before, ProtectionDomain domain, byte[] original) {
-        byte[] code = original;
-        for (Hook hook : hooks) {
-            if (hook.owner().equals(name)) {
-                ClassFile format = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
-                code = format.transformClass(
-                        format.parse(code), ClassTransform.transformingMethodBodies(hook::matches, hook));
-            }
-        }
-        return Arrays.equals(code, original) ? null : code;
+        classes.addTransformer(new MethodEntryTransformer(hooks()));
     }
 
     /** Called at the pause point with this name. */

@@ -108,6 +108,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private CompletableFuture<Void> memoryTransfer = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable RaftNode raftNode;
+    /** Ratis can elect this member before {@link #start} has set {@link #raftNode}. */
+    private final CountDownLatch started = new CountDownLatch(1);
+
     private final CountDownLatch closing = new CountDownLatch(1);
     /** The members that did not answer this leader for some time. */
     private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
@@ -161,6 +164,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 .start(() -> dependencies.group().checkCertificate(own));
         poller.start();
         Thread.ofVirtual().name("synap-leader-check").start(this::checkLeader);
+        started.countDown();
     }
 
     /** Sealed events leave the data's memory at once, so a slow disk must slow the follower down. */
@@ -334,11 +338,17 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     private void becomeLeader(long term) {
-        RaftNode open = raftNode;
+        try {
+            started.await();
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return;
+        }
+        RaftNode open = Objects.requireNonNull(raftNode);
         // A member that has just stepped down can be elected again before it restarts.
-        if (open != null && divergenceDetector.hasDiverged()) {
+        if (divergenceDetector.hasDiverged()) {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
-        } else if (open != null && node.role() == ReplicationRole.REPLICA) {
+        } else if (node.role() == ReplicationRole.REPLICA) {
             try {
                 if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
                     return;
