@@ -59,6 +59,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     private boolean hasLoggedStandby;
     private boolean hasLoggedMissingFiles;
+    private boolean hasLoggedMissingEntries;
     private int fastPollsLeft;
 
     /**
@@ -101,7 +102,7 @@ public final class MemberFullSync implements AutoCloseable {
         try (leader) {
             leader.start();
             while (awaitPoll()) {
-                isAccepted |= isSourceMember && replication.isStreaming();
+                isAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView view = leader.poll(source().sequences(), isAccepted);
                 if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
                     switchSourceIfLost(view);
@@ -121,8 +122,13 @@ public final class MemberFullSync implements AutoCloseable {
                 }
                 if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
                     ClusterStatus status = view == null ? status() : view.status();
-                    if (status != null && hasClusterData(status) && canVote(status) && hasHistoryFiles()) {
-                        join(Objects.requireNonNull(wanted.appliedIndex()), status);
+                    AppliedIndex index = Objects.requireNonNull(wanted.appliedIndex());
+                    if (status != null
+                            && hasClusterData(status)
+                            && canVote(status)
+                            && hasHistoryFiles()
+                            && canResumeAt(index)) {
+                        join(index, status);
                         return;
                     }
                     wanted = null;
@@ -171,8 +177,11 @@ public final class MemberFullSync implements AutoCloseable {
      * Without a leader, a voter must return although its source is lost; its Raft log shows that it is one.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
-        return (isSourceMember && replication.isStreaming())
-                || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
+        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
+    }
+
+    private boolean isStreamingFromMember() {
+        return isSourceMember && replication.isStreaming();
     }
 
     private boolean canVote(ClusterStatus status) {
@@ -202,6 +211,16 @@ public final class MemberFullSync implements AutoCloseable {
             hasLoggedMissingFiles = true;
         }
         return complete;
+    }
+
+    /** A diverged voter has discarded its data, and without a leader its source can have less. */
+    private boolean canResumeAt(AppliedIndex index) throws IOException {
+        boolean resumes = RaftNode.canResumeAt(source(), group.id(), index.index());
+        if (!resumes && !hasLoggedMissingEntries) {
+            LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
+            hasLoggedMissingEntries = true;
+        }
+        return resumes;
     }
 
     /**
