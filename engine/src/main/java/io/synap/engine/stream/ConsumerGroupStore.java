@@ -116,7 +116,7 @@ final class ConsumerGroupStore {
         }
     }
 
-    /** See {@link DataTypeStore#growth}. Events that become pending are not included, because they have a separate limit. */
+    /** See {@link DataTypeStore#growth}. Events that become pending are not included, see {@link #throttle}. */
     long growth(long operation) {
         int roomLength = EncodedOperation.keyLength(operation);
         StreamRoom room = rooms.find(EncodedOperation.key(operation), roomLength);
@@ -133,6 +133,23 @@ final class ConsumerGroupStore {
                 && group != null
                 && group.consumer(body.bytes(), body.bytesLength()) == null;
         return makesConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.bytesLength() : 0;
+    }
+
+    /** See {@link ShardStreamStore#throttle}. */
+    boolean throttle(long operation, long period) {
+        StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
+        SharedConsumerGroup group =
+                itsGroups == null ? null : itsGroups.find(body.of(operation).bytes(), body.bytesLength());
+        if (group == null) {
+            return true;
+        }
+        GroupDeliveryThrottle throttle = group.throttle;
+        if (throttle == null || throttle.period != period) {
+            throttle = new GroupDeliveryThrottle(group, period);
+            group.throttle = throttle;
+        }
+        return throttle.admits(EncodedOperation.type(operation), body);
     }
 
     /** Returns whether anything changed. */
@@ -164,6 +181,10 @@ final class ConsumerGroupStore {
 
     private void changed(SharedConsumerGroup group, long protectedBefore) {
         reschedule(group);
+        GroupDeliveryThrottle throttle = group.throttle;
+        if (throttle != null && throttle.resumes()) {
+            rooms.ready(group.room);
+        }
         if (group.protectedOffset() != protectedBefore) {
             rooms.protectionChanged(group.room);
         }

@@ -124,6 +124,17 @@ public final class ShardStreamStore implements DataTypeStore {
         return roomCount.getOpaque();
     }
 
+    /**
+     * Limits what a group's read or claim adds under memory pressure, by lowering the count in the encoded operation. Call it directly
+     * before the operation is applied, under the same lock.
+     *
+     * @param period identifies the period of pressure
+     * @return false if the operation must not be applied; the room is signalled when the group has fewer entries
+     */
+    public boolean throttle(long operation, long period) {
+        return groups.throttle(operation, period);
+    }
+
     /** The number of shared groups. From any thread. */
     public int groupCount() {
         return groups.count();

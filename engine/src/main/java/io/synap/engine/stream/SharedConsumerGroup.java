@@ -58,6 +58,10 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     @Nullable
     RedriveJob redrive;
 
+    /** Null unless the group was used under memory pressure. */
+    @Nullable
+    GroupDeliveryThrottle throttle;
+
     /**
      * Every pending event below this offset is in {@link RetainedDeadLetterEvents}, so {@link #protectedOffset} checks each event
      * only once.

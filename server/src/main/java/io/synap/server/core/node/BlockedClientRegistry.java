@@ -244,6 +244,13 @@ public final class BlockedClientRegistry {
                 .forEach(this::wake);
     }
 
+    /** Wakes the waiters for all rooms. */
+    void wakeForRooms() {
+        waitQueues.keySet().stream()
+                .filter(name -> name.kind == DataTypeStore.Kind.ROOM)
+                .forEach(this::wake);
+    }
+
     private void wake(Name name) {
         switch (name.kind) {
             case QUEUE -> wake(name, waitQueue -> wakeOne(waitQueue.first));

@@ -1,5 +1,6 @@
 package io.synap.server.core.node;
 
+import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.NativeRange;
@@ -9,6 +10,8 @@ import java.util.function.LongSupplier;
 /** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
 public final class DataMemoryBudget {
     private static final int SHORT_ERROR_BYTES = 64;
+
+    final GroupMemoryPressure groupPressure = new GroupMemoryPressure();
 
     private final LongSupplier used;
     private final ExtensionMemoryBudget logs = new ExtensionMemoryBudget(this);
@@ -79,8 +82,13 @@ public final class DataMemoryBudget {
     }
 
     /** Whether queues, rooms, topics and sessions have their own limit. */
-    boolean bounds() {
+    private boolean bounds() {
         return familiesPercentMax < 100 && maxBytes != 0;
+    }
+
+    /** As {@link #freeBytes}, for the limit of queues, rooms, topics and sessions. */
+    long familiesFreeBytes(StorageEngine engine) {
+        return bounds() ? familiesMaxBytes() - engine.familyBytes() : Long.MAX_VALUE;
     }
 
     /** The maximum size of queues, rooms, topics and sessions; 0 if there is no maximum. */

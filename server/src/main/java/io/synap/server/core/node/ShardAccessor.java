@@ -777,6 +777,8 @@ public final class ShardAccessor {
             node.ensureServing();
             if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
                 meetsRoom = true;
+            } else if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
+                deliver(shard, operation, sink);
             } else {
                 apply(shard, operation, sink);
             }
@@ -790,10 +792,21 @@ public final class ShardAccessor {
         return meetsRoom ? rooms.write(index, operation, sink, outcome) : outcome;
     }
 
-    private void apply(Shard shard, long operation, OperationResultSink sink) {
-        if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
-            history.stage(shard, operation);
+    /** Applies a group's read or claim. The outcome of a throttled one is OUT_OF_MEMORY. */
+    private void deliver(Shard shard, long operation, OperationResultSink sink) {
+        if (!admission.admitsDelivery(shard, operation)) {
+            outcome.clear();
+            outcome.rejected(ErrorCode.OUT_OF_MEMORY, 0);
+            progress.observe(shard.index());
+            return;
         }
+        history.stage(shard, operation);
+        long before = shard.streams().usedBytes();
+        apply(shard, operation, sink);
+        admission.delivered(shard.streams().usedBytes() - before);
+    }
+
+    private void apply(Shard shard, long operation, OperationResultSink sink) {
         if (isInTransaction()) {
             transaction.ensureCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, false);
@@ -928,7 +941,7 @@ public final class ShardAccessor {
 
     /** Ends a batch: wakes the log's writer for the appended operations, and releases a large scratch buffer. */
     public void endBatch() {
-        admission.evictOvercommitted(this);
+        admission.endBatch(this);
         scratch.shrinkTo(SCRATCH_KEPT_BYTES_MAX);
         notifications.endBatch();
         waker.endBatch(progress.last());

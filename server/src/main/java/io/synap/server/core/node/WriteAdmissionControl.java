@@ -100,8 +100,7 @@ final class WriteAdmissionControl {
         nanosRead = System.nanoTime();
         if (logCapacity() == LogCapacity.ENOUGH) {
             free = budget.freeBytes();
-            familiesFree =
-                    budget.bounds() ? budget.familiesMaxBytes() - node.engine().familyBytes() : Long.MAX_VALUE;
+            familiesFree = budget.familiesFreeBytes(node.engine());
         } else {
             free = NOTHING;
         }
@@ -244,6 +243,28 @@ final class WriteAdmissionControl {
         admitted(bytes, bytes);
     }
 
+    /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link GroupMemoryPressure}. */
+    boolean admitsDelivery(Shard shard, long operation) {
+        long period = fits(1, false) && !budget.groupPressure.isActive() ? 0 : budget.groupPressure.update(node);
+        return period == 0 || shard.streams().throttle(operation, period);
+    }
+
+    /** Counts what a delivery has added. If that was not free, {@link #endBatch} seals and evicts for it. */
+    void delivered(long bytes) {
+        if (bytes > 0 && free != NOTHING) {
+            overcommittedBytes += fits(bytes, false) ? 0 : bytes;
+            free -= bytes;
+            familiesFree -= bytes;
+        }
+    }
+
+    void endBatch(ShardAccessor access) {
+        evictOvercommitted(access);
+        if (budget.groupPressure.isActive()) {
+            var _ = budget.groupPressure.update(node);
+        }
+    }
+
     private boolean fits(long need, boolean ofKeys) {
         return need <= free && (ofKeys || need <= familiesFree);
     }
@@ -340,8 +361,8 @@ final class WriteAdmissionControl {
                 && node.history().canFreeMemory();
     }
 
-    /** Seals events and evicts keys for what transactions have overcommitted. */
-    void evictOvercommitted(ShardAccessor access) {
+    /** Seals events and evicts keys for what transactions and deliveries have overcommitted. */
+    private void evictOvercommitted(ShardAccessor access) {
         if (overcommittedBytes == 0 || access.isInTransaction()) {
             return;
         }
@@ -399,8 +420,7 @@ final class WriteAdmissionControl {
                     OperationType.ROOM_SET_ID,
                     OperationType.ROOM_SEAL,
                     OperationType.ROOM_RESEAL,
-                    // Pending events of groups have their own limit, and reading must always be possible: where groups
-                    // protect events, nothing else frees memory.
+                    // Pending events have their own check, admitsDelivery.
                     OperationType.SHARED_DELETE,
                     OperationType.SHARED_CONFIGURE,
                     OperationType.SHARED_SET_POSITION,

@@ -17,11 +17,13 @@ import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
+import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers a room's events to the consumers of a shared group, and acknowledges, returns, extends or claims deliveries.
@@ -121,8 +123,8 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Delivers events to a consumer: first returned ones, then unread ones. The outcome's number is how many. Rejected with
-     * LIMIT_REACHED when the group {@linkplain #isGroupFull is full}, or has its maximum of consumers.
+     * Delivers events to a consumer: first returned ones, then unread ones. The outcome's number is how many. Rejected when the
+     * group {@linkplain #isGroupFull is full}, and with LIMIT_REACHED when it has its maximum of consumers.
      *
      * @param count maximum number of events, at least 1
      * @param noAck whether the events count as acknowledged at once
@@ -146,12 +148,20 @@ public final class SharedGroupDeliveryService {
         return execute(writer.end(), sink);
     }
 
-    /** Whether a read was rejected because the group has its maximum of pending events. Its room is signalled when that ends. */
+    /** Whether a read was rejected because of pending_max or memory pressure. Its room is signalled when that ends. */
     public static boolean isGroupFull(OperationOutcome read) {
-        return read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0;
+        return read.rejection() == ErrorCode.OUT_OF_MEMORY
+                || (read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0);
     }
 
-    public static SynapException groupFull() {
+    /** The error for a rejection that {@link #isGroupFull}. It has one code, because a consumer handles both causes alike. */
+    public static SynapException groupFull(@Nullable ErrorCode rejection) {
+        if (rejection == ErrorCode.OUT_OF_MEMORY) {
+            return LimitHitCounter.MEMORY.refuses(new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "memory.max or memory.messages_percent_max is exceeded; acknowledge the group's pending events,"
+                            + " purge its dead letters, or free memory"));
+        }
         return new SynapException(
                 ErrorCode.LIMIT_REACHED, "the group has as many unacknowledged events as its pending_max");
     }
@@ -186,7 +196,7 @@ public final class SharedGroupDeliveryService {
                 sink);
     }
 
-    /** Moves pending events to a consumer; the outcome's number is how many. */
+    /** Moves pending events to a consumer; the outcome's number is how many. A forced claim can be rejected with OUT_OF_MEMORY. */
     public OperationOutcome claim(
             NativeRange room,
             NativeRange group,

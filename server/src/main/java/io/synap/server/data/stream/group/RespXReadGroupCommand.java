@@ -59,8 +59,9 @@ final class RespXReadGroupCommand {
         /** The number of rooms in the reply. */
         int written;
 
-        /** Whether the last attempt has skipped a room, because its group is full. */
-        boolean hasFullGroup;
+        /** The rejection of a full group whose room the last attempt has skipped; null if there was none. */
+        @Nullable
+        ErrorCode fullGroup;
 
         Request(int rooms, byte[] group, byte[] consumer, boolean noAck, int countMax) {
             this.group = group;
@@ -86,8 +87,8 @@ final class RespXReadGroupCommand {
         options.read(call, true);
         Request request = request(call);
         if (!answer(call.reply(), request, call.loop())) {
-            if (request.hasFullGroup && !options.blocks()) {
-                throw SharedGroupDeliveryService.groupFull();
+            if (request.fullGroup != null && !options.blocks()) {
+                throw SharedGroupDeliveryService.groupFull(request.fullGroup);
             }
             options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
         }
@@ -171,7 +172,7 @@ final class RespXReadGroupCommand {
 
     /** Writes the reply of a command that has waited: the events of the first room that has any. */
     private boolean answerWaiting(RespReplyEncoder reply, Request request, boolean last) {
-        request.hasFullGroup = false;
+        request.fullGroup = null;
         for (int i = 0; i < request.rooms.size(); i++) {
             boolean isGone = reader.open(request.rooms.get(i)) == null;
             reader.close();
@@ -183,8 +184,8 @@ final class RespXReadGroupCommand {
                 return true;
             }
         }
-        if (last && request.hasFullGroup) {
-            throw SharedGroupDeliveryService.groupFull();
+        if (last && request.fullGroup != null) {
+            throw SharedGroupDeliveryService.groupFull(request.fullGroup);
         }
         if (last) {
             reply.nullArray();
@@ -209,7 +210,7 @@ final class RespXReadGroupCommand {
         OperationOutcome outcome = deliver(request, index, batch);
         ErrorCode rejection = outcome.rejection();
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
-            request.hasFullGroup = true;
+            request.fullGroup = rejection;
         } else if (rejection != null && !hasOthers) {
             throw scope.commands().deliveries().readRejection(rejection);
         }

@@ -81,7 +81,7 @@ public final class SharedGroupDeliveryHandlers {
                 deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch);
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
             if (last) {
-                throw SharedGroupDeliveryService.groupFull();
+                throw SharedGroupDeliveryService.groupFull(outcome.rejection());
             }
             return false;
         }
