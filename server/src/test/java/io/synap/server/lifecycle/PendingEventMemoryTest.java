@@ -159,6 +159,15 @@ final class PendingEventMemoryTest {
     }
 
     @Test
+    void aForcedClaimThatIsThrottledMidwayReturnsWhatItHasClaimed() throws IOException {
+        List<String> pending = read("c COUNT 64");
+        exceedMemoryBy(2 * MIB);
+        String ids = IntStream.rangeClosed(1, 100).mapToObj(i -> i + "-1").collect(Collectors.joining(" "));
+
+        assertThat(call("XCLAIM room g d 0 " + ids + " FORCE JUSTID")).isEqualTo(pending.toString());
+    }
+
+    @Test
     void deadLettersCountAsGrowth() throws Exception {
         exceedMemoryBy(2 * MIB);
         read("c COUNT 1");

@@ -1,6 +1,7 @@
 package io.synap.server.data.stream.group;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
@@ -164,7 +165,10 @@ final class RespStreamClaimCommands {
         GroupDeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
-        OperationOutcomes.checked(outcome);
+        // A throttled part is skipped if earlier ones have claimed events, because the client has to get them.
+        if (outcome.rejection() != ErrorCode.OUT_OF_MEMORY || call.progress().total() == 0) {
+            OperationOutcomes.checked(outcome);
+        }
         int claimed = writePresent(target, batch);
         batch.clear();
         return claimed;
