@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -220,23 +221,57 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             }
         }
         awaitCommits(joined);
-        Map<Integer, Long> committed = committed();
+        Map<Integer, From> starts = starts(place.assignment(), fresh);
+        // So that the group has the start offsets before the first event is processed.
+        awaitCommits(joined);
         Handler<RoomEvent<T>> observed = ObservedHandler.of(
                 options.groups.caller(), place.assignment().source(), RoomEvent::headers, Handler.ofOne(handler));
         for (int partition : fresh) {
-            Long offset = committed.get(partition);
-            commits.started(partition, offset);
             PartitionProcessor<T> run = new PartitionProcessor<>(this, partition, observed, options);
             synchronized (this) {
                 runs.put(partition, run);
             }
-            From from = offset == null ? options.start : From.offset(offset);
+            From from = starts.getOrDefault(partition, options.start);
             options.rooms
                     .follow(
                             place.assignment().room(partition),
                             FollowOptions.from(from).buffer(options.buffer))
                     .subscribe(run);
         }
+    }
+
+    /** The offsets at which runs start; a partition without one starts at the configured position. */
+    private Map<Integer, From> starts(Assignment assignment, Set<Integer> partitions) {
+        Map<Integer, From> starts = new HashMap<>();
+        for (CommittedOffset each : Caller.await(options.groups.offsets(options.group))) {
+            int partition = each.partition();
+            if (!partitions.contains(partition)) {
+                continue;
+            }
+            OptionalLong offset = each.committedOffset();
+            commits.started(partition, offset.isPresent() ? offset.getAsLong() : null);
+            if (offset.isEmpty()) {
+                offset = resolveRelativeStart(assignment.room(partition), each.nextOffset());
+                offset.ifPresent(start -> commits.handled(partition, start));
+            }
+            offset.ifPresent(start -> starts.put(partition, From.offset(start)));
+        }
+        return starts;
+    }
+
+    /**
+     * The offset of a start that moves with the end of the room; empty for any other start, and for a deleted room. It
+     * must be committed, because a later run would resolve it again and skip the events in between.
+     */
+    private OptionalLong resolveRelativeStart(String room, OptionalLong end) {
+        if (end.isPresent() && options.start.equals(From.last())) {
+            EventPage<byte[]> page = Caller.await(
+                    options.rooms.read(room, ReadOptions.from(From.last()).limit(1)));
+            return page.events().isEmpty()
+                    ? end
+                    : OptionalLong.of(page.events().getFirst().offset());
+        }
+        return options.start.equals(From.next()) ? end : OptionalLong.empty();
     }
 
     private Map<Integer, Long> committed() {

@@ -60,7 +60,10 @@ public final class OrderedWorkerBuilder<T> {
         return this;
     }
 
-    /** Where to start in a partition without a committed offset. Default: the first event. */
+    /**
+     * Where to start in a partition without a committed offset. Default: the first event. The worker commits the offset
+     * of {@link From#next} or {@link From#last} when it gets the partition, so a restart or a rebalance skips no events.
+     */
     public OrderedWorkerBuilder<T> startAt(From from) {
         start = Objects.requireNonNull(from, "from");
         return this;

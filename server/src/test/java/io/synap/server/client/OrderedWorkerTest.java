@@ -261,6 +261,70 @@ final class OrderedWorkerTest {
         assertThat(handled).containsExactly(Map.entry("named/0", List.of("1 before", "2 behind")));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRestartBeforeTheFirstProcessedEventKeepsTheStart(boolean atNext) {
+        String group = "restarted-" + atNext;
+        String room = group + "/0";
+        From start = atNext ? From.next() : From.last();
+        topic(group, 1, 2);
+        try (Worker _ = client.rooms()
+                .orderedWorker(group)
+                .startAt(start)
+                .listener(new Failures())
+                .handle(_ -> {
+                    throw new IllegalStateException("the database is down");
+                })) {
+            awaitSubscribers(room, 1);
+        }
+        awaitSubscribers(room, 0);
+        client.rooms().blocking().publish(room, "e2");
+        client.rooms().blocking().publish(room, "e3");
+        Queue<String> handled = new ConcurrentLinkedQueue<>();
+        try (Worker _ = client.rooms().orderedWorker(group).startAt(start).handle(each -> handled.add(each.value()))) {
+            awaitSubscribers(room, 1);
+            client.rooms().blocking().publish(room, "e4");
+            Eventually.until(() -> handled.contains("e4"));
+        }
+        assertThat(String.join(" ", handled)).isEqualTo(atNext ? "e2 e3 e4" : "e1 e2 e3 e4");
+    }
+
+    private void awaitSubscribers(String room, int count) {
+        Eventually.until(() -> client.rooms().blocking().stats(room).subscribers() == count);
+    }
+
+    @Test
+    void aRebalanceDuringTheStartHandsOverTheStartOffset() {
+        topic("started", 2, 3);
+        CountDownLatch rebalanced = new CountDownLatch(1);
+        // The worker has joined, and its first commit has a stale generation.
+        CallObserver rebalancing = command -> {
+            if (command.name().equals("group.offsets") && rebalanced.getCount() > 0) {
+                var _ = client.groups().blocking().join("started", "b");
+                rebalanced.countDown();
+            }
+            return failure -> {};
+        };
+        try (SynapClient observed = SynapClient.connect(new ClientOptions()
+                        .endpoint("127.0.0.1:" + server.port())
+                        .observer(rebalancing));
+                Worker _ = observed.rooms()
+                        .orderedWorker("started")
+                        .member("a")
+                        .startAt(From.next())
+                        .handle(_ -> {})) {
+            Eventually.until(() -> rebalanced.getCount() == 0
+                    && !client.groups()
+                            .blocking()
+                            .assignment("started", "b")
+                            .partitions()
+                            .isEmpty());
+            assertThat(client.groups().blocking().offsets("started"))
+                    .hasSize(2)
+                    .allSatisfy(each -> assertThat(each.committedOffset()).hasValue(3));
+        }
+    }
+
     @Test
     void offsetsThatAreResetAreReadFromAgain() {
         topic("reset", 1, 3);
