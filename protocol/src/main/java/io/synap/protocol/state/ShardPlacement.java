@@ -14,8 +14,8 @@ public record ShardPlacement(State state, int group, long moves) {
     public static final ShardPlacement FIRST = new ShardPlacement(State.SERVED, 0, 0);
 
     /**
-     * Whether another group has the shard after a take-over. The copy here can have writes that the other one lacks, so it is kept, but no
-     * client uses it.
+     * Whether another group has the shard after a take-over, or its owner after a cutover is not known. The copy here can have writes that
+     * no other group has, so it is kept, but no client uses it.
      */
     public boolean isSuperseded() {
         return state == State.SERVED && group != 0;

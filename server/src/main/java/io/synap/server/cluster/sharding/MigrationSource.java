@@ -126,9 +126,15 @@ final class MigrationSource {
             return;
         }
         if (step == MigrationTarget.ALREADY_MIGRATED && begun.available() > 0 && begun.readBoolean()) {
-            // This group was restored from a backup of the cutover, and its copy can be the only one.
-            writer.supersede(index, leaving, to);
-            LOG.warn("shard {} has returned since the backup; a take-over by this group serves its copy", index);
+            // If this group was restored from a backup of the cutover, the shard can have returned, and this copy be
+            // the only one. Otherwise the poll of the owner removes it.
+            writer.setPlacement(index, leaving, new ShardPlacement(State.SERVED, to, leaving.moves()));
+            LOG.warn(
+                    "shard {} has left group {} again, so this group keeps its copy until the owner answers; if the"
+                            + " shard had returned after a backup, serve the copy with './synap cluster take-over {}'",
+                    index,
+                    to,
+                    node.groups().self());
             return;
         }
         if (step != MigrationTarget.ALREADY_MIGRATED) {

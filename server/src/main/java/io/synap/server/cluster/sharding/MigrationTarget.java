@@ -44,7 +44,7 @@ final class MigrationTarget {
 
     /**
      * The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, and whether the
-     * shard has returned to the sender. Earlier versions omit them.
+     * shard has left this group again. Earlier versions omit them.
      */
     static final long ALREADY_MIGRATED = -1;
 
@@ -103,12 +103,11 @@ final class MigrationTarget {
         lastRequestNanos.set(index, System.nanoTime());
         long[] step = {ALREADY_MIGRATED};
         long[] moves = new long[1];
-        boolean[] hasReturned = new boolean[1];
+        boolean[] hasLeft = new boolean[1];
         writer.commit(1L << index, operations -> {
             ShardPlacement current = shard.placement();
             moves[0] = current.moves();
-            boolean isElsewhere = current.state() == State.AWAY || current.state() == State.ARRIVING;
-            hasReturned[0] = isElsewhere && current.group() == arriving.group();
+            hasLeft[0] = current.state() == State.AWAY || current.state() == State.ARRIVING;
             if (shard.placement().moves() <= arriving.moves()) {
                 if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException(
@@ -128,7 +127,7 @@ final class MigrationTarget {
         return out -> {
             out.writeLong(step[0]);
             out.writeLong(moves[0]);
-            out.writeBoolean(hasReturned[0]);
+            out.writeBoolean(hasLeft[0]);
         };
     }
 

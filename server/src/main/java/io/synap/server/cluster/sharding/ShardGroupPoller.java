@@ -132,14 +132,12 @@ final class ShardGroupPoller {
             writer.supersede(shard, own, group);
             return;
         }
-        if (own.state() != State.SERVED || own.isSuperseded() || own.moves() >= moves) {
+        // Without a take-over in between, the other group has a later state of this copy, even of a superseded one.
+        if (own.state() != State.SERVED || own.moves() >= moves || MigrationTarget.isAfterTakeOver(moves, own)) {
             return;
         }
         writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));
-        LOG.warn(
-                "shard {} has moved to group {} after the backup that this group has; its older data was removed",
-                shard,
-                group);
+        LOG.warn("shard {} has moved to group {}; the older copy in this group was removed", shard, group);
     }
 
     /**

@@ -50,10 +50,7 @@ class RestoredGroupFenceTest {
     /** Moves the shard to the last group, which is added if it is the third. Then it restores group 1 while one group is down. */
     private void restore(int last, int down) throws IOException {
         if (last == 3) {
-            groups.start(3);
-            groups.awaitLeader(3);
-            groups.add(3);
-            groups.awaitKnown(3);
+            addThirdGroup();
         }
         groups.move("{left}", last);
         groups.call(last, "SET", "{left}key", "later");
@@ -61,6 +58,13 @@ class RestoredGroupFenceTest {
         groups.stop(1);
         restoreFolder("backup", "restored");
         startRestored(true);
+    }
+
+    private void addThirdGroup() throws IOException {
+        groups.start(3);
+        groups.awaitLeader(3);
+        groups.add(3);
+        groups.awaitKnown(3);
     }
 
     private void restoreFolder(String backup, String target) throws IOException {
@@ -120,10 +124,7 @@ class RestoredGroupFenceTest {
 
     @Test
     void takeOverWaitsUntilAnotherGroupHasDroppedItsOlderCopyOfAShard() throws Exception {
-        groups.start(3);
-        groups.awaitLeader(3);
-        groups.add(3);
-        groups.awaitKnown(3);
+        addThirdGroup();
         groups.move("{left}", 2);
         groups.stop(2);
         BackupCreator.create(folder.resolve("group2"), new DiskFileStore(), folder.resolve("backup2"));
@@ -219,10 +220,7 @@ class RestoredGroupFenceTest {
     @Test
     void lostGroupKeepsAShardThatWasLeavingForAnotherLostGroup() throws Exception {
         int shard = ShardGroupCluster.shardOf("left");
-        groups.start(3);
-        groups.awaitLeader(3);
-        groups.add(3);
-        groups.awaitKnown(3);
+        addThirdGroup();
         groups.move("{left}", 2);
         groups.stop(3);
         new ShardMigrationCommitter(groups.node(2))
@@ -248,6 +246,28 @@ class RestoredGroupFenceTest {
 
     @Test
     void backupOfACutoverKeepsAShardThatHasReturnedSince() throws Exception {
+        assertKeptForATakeOver(restoreCutover(1));
+    }
+
+    @Test
+    void backupOfACutoverKeepsAShardThatHasReturnedThroughAThirdGroup() throws Exception {
+        addThirdGroup();
+
+        assertKeptForATakeOver(restoreCutover(3, 1));
+    }
+
+    @Test
+    void backupOfACutoverDropsAShardThatAThirdGroupHas() throws Exception {
+        addThirdGroup();
+
+        Shard copy = restoreCutover(3);
+
+        Eventually.until(() -> copy.placement().state() == State.AWAY);
+        assertThat(groups.call(3, "GET", "{left}key")).isEqualTo("old");
+    }
+
+    /** Backs group 1 up in a cutover to group 2, moves the shard on through some groups, and restores group 1. */
+    private Shard restoreCutover(int... route) throws Exception {
         int shard = ShardGroupCluster.shardOf("left");
         groups.stop(2);
         new ShardMigrationCommitter(groups.node(1))
@@ -261,12 +281,15 @@ class RestoredGroupFenceTest {
         groups.awaitKnown(2);
         Shard former = groups.node(1).engine().shard(shard);
         Eventually.until(() -> former.placement().state() == State.AWAY);
-        groups.move("{left}", 1);
+        for (int group : route) {
+            groups.move("{left}", group);
+        }
         restoreFolder("cutover", "restored");
-
         startRestored(true);
+        return groups.node(1).engine().shard(shard);
+    }
 
-        Shard copy = groups.node(1).engine().shard(shard);
+    private void assertKeptForATakeOver(Shard copy) {
         Eventually.until(() -> copy.placement().state() != State.LEAVING);
         assertThat(copy.keyCount()).isOne();
         Eventually.untilAskingRarely(() -> takeOver("\"lost\":[]").startsWith("200"));
