@@ -2,6 +2,8 @@ package io.synap.server.data.kv;
 
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.RpcAttempts;
@@ -9,15 +11,19 @@ import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.ScatterGatherNames;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.NativeByteString;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +59,12 @@ public final class KeyspaceScatterGather {
 
     /** Lets this group answer the others. */
     public static void serve(ShardGroupRpcClient questions) {
-        questions.onShards(COUNT, (access, shards, question, out) -> out.writeLong(count(access, shards)));
+        questions.onShards(COUNT, (access, shards, question, out) -> {
+            out.writeLong(count(access, shards));
+            // The deadline of a flush that follows.
+            out.writeInt(access.groups().self());
+            out.writeLong(questions.node().time().now() + LeaderTracker.WAIT_MILLIS_MAX);
+        });
         RpcAttempts flushes = new RpcAttempts();
         questions.onShards(FLUSH, (access, shards, question, out) -> {
             if (flushes.isSuperseded(question)) {
@@ -61,6 +72,7 @@ public final class KeyspaceScatterGather {
                 return;
             }
             access.awaitLogSpace(FLUSH_BYTES);
+            ensureBeforeDeadline(questions.node(), question);
             out.writeLong(new KvService(access).flushAll());
         });
         questions.onShards(RANDOM, (access, shards, question, out) -> {
@@ -74,6 +86,17 @@ public final class KeyspaceScatterGather {
             ShardGroupRpcCodec.write(out, key[0]);
         });
         questions.onShards(SCAN, KeyspaceScatterGather::answerScan);
+    }
+
+    /** A group compares only the deadline that it has set itself, so the clocks of the groups need not agree. */
+    private static void ensureBeforeDeadline(DataNode node, DataInputStream deadlines) throws IOException {
+        while (deadlines.available() > 0) {
+            int group = deadlines.readInt();
+            long deadline = deadlines.readLong();
+            if (group == node.groups().self() && node.time().now() >= deadline) {
+                throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
+            }
+        }
     }
 
     private static byte[] keyOf(long entry) {
@@ -90,22 +113,45 @@ public final class KeyspaceScatterGather {
     }
 
     static CompletionStage<Long> count(ShardAccessor access) {
-        return sum(access, COUNT, () -> NOTHING);
+        return access.groups().scatterGather().start(shards -> sum(shards.ask(COUNT, -1L, NOTHING)));
     }
 
-    /** Deletes all keys, group by group, and returns their number. */
+    /**
+     * Deletes all keys, group by group, and returns their number. Each group first sets a deadline that ends before the retries do, so an
+     * attempt that has timed out deletes nothing that is written after the error.
+     */
     static CompletionStage<Long> flush(ShardAccessor access) {
-        return sum(access, FLUSH, RpcAttempts.newRequest());
+        return access.groups().scatterGather().start(shards -> {
+            ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
+            for (DataInputStream answer : shards.ask(COUNT, -1L, NOTHING)) {
+                // Earlier versions send only the count.
+                answer.skipNBytes(Long.BYTES);
+                deadlines.writeBytes(answer.readAllBytes());
+            }
+            Supplier<byte[]> attempt = RpcAttempts.newRequest();
+            try {
+                return sum(shards.ask(FLUSH, -1L, () -> {
+                    ByteArrayOutputStream question = new ByteArrayOutputStream();
+                    question.writeBytes(attempt.get());
+                    question.writeBytes(deadlines.toByteArray());
+                    return question.toByteArray();
+                }));
+            } catch (SynapException | InterruptedException failed) {
+                // Other errors say that nothing has changed, and clients retry them.
+                throw new SynapException(
+                        ErrorCode.LEADER_LOST,
+                        "the flush may be partial, and may still take effect: "
+                                + Objects.requireNonNullElse(failed.getMessage(), "the server is shutting down"));
+            }
+        });
     }
 
-    private static CompletionStage<Long> sum(ShardAccessor access, String kind, Supplier<byte[]> question) {
-        return access.groups().scatterGather().start(shards -> {
-            long sum = 0;
-            for (DataInputStream answer : shards.ask(kind, -1L, question)) {
-                sum += answer.readLong();
-            }
-            return sum;
-        });
+    private static long sum(List<DataInputStream> answers) throws IOException {
+        long sum = 0;
+        for (DataInputStream answer : answers) {
+            sum += answer.readLong();
+        }
+        return sum;
     }
 
     /** Selects a group by its number of keys, and one of these. */

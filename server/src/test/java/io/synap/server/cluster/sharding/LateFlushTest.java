@@ -1,0 +1,46 @@
+package io.synap.server.cluster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
+
+import io.synap.server.data.kv.KeyspaceScatterGather;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Group 2 gets a flush only after the client has got its error. */
+@Timeout(120)
+@Tag("nightly")
+class LateFlushTest {
+    private static final String FLUSH = "flush keys";
+
+    @Test
+    void flushThatHasTimedOutKeepsLaterWrites(@TempDir Path folder) throws IOException {
+        try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
+            groups.move("{far}", 2);
+            var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
+            List<byte[]> delayed = new CopyOnWriteArrayList<>();
+            rpc.on(FLUSH, request -> {
+                delayed.add(request.readAllBytes());
+                throw new IOException("the test delays this attempt");
+            });
+            String reply = groups.post(1, "/command", "{\"command\":\"kv.flushall\",\"payload\":{}}");
+            KeyspaceScatterGather.serve(rpc);
+            assertThat(groups.call(2, "SET", "{far}later", "v")).isEqualTo("OK");
+
+            Throwable refusal = catchThrowable(() -> rpc.call(2, FLUSH, delayed.getLast()));
+
+            assertSoftly(softly -> {
+                softly.assertThat(groups.call(2, "GET", "{far}later")).isEqualTo("v");
+                softly.assertThat(reply).contains("LEADER_LOST", "may still take effect");
+                softly.assertThat(refusal).hasMessageContaining("too late");
+            });
+        }
+    }
+}
