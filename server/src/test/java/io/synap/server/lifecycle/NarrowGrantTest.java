@@ -3,7 +3,6 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.core.account.AccountFixture;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.change.ChangeOptions;
@@ -15,6 +14,7 @@ import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
+import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;

@@ -59,7 +59,11 @@ final class PendingEventMemoryTest {
         budget().change(0, EvictionPolicy.NOEVICTION);
         call("FLUSHALL");
         call("SETRANGE ballast " + 8 * MIB + " x");
-        redis.call("EVAL", "for i = 1, " + EVENTS + " do redis.call('XADD', KEYS[1], i .. '-1', 'f', 'v') end", "1", "room");
+        redis.call(
+                "EVAL",
+                "for i = 1, " + EVENTS + " do redis.call('XADD', KEYS[1], i .. '-1', 'f', 'v') end",
+                "1",
+                "room");
         http("PUT /streams/room/groups/g {\"from\":\"first\",\"lease_ms\":600000}");
     }
 
@@ -147,7 +151,8 @@ final class PendingEventMemoryTest {
 
         assertThat(call("XREADGROUP GROUP g d STREAMS room >")).contains("LIMITREACHED", "memory.max");
         assertThat(call("XREADGROUP GROUP g d BLOCK 1 STREAMS room >")).contains("LIMITREACHED", "memory.max");
-        assertThat(http("POST /streams/room/groups/g/receive {\"consumer\":\"d\"}")).contains("LIMIT_REACHED");
+        assertThat(http("POST /streams/room/groups/g/receive {\"consumer\":\"d\"}"))
+                .contains("LIMIT_REACHED");
         assertThat(call("XCLAIM room g d 0 17-1 FORCE")).contains("OOM", "maxmemory");
 
         assertThat(call("XREADGROUP GROUP g c STREAMS room 0")).contains("16-1");

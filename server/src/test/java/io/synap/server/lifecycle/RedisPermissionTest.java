@@ -211,7 +211,8 @@ class RedisPermissionTest {
             String check = "return redis.acl_check_cmd('spublish', unpack(ARGV)) and 1 or 0";
             assertThat(client.call("EVAL", check, "0", "closed", "message")).isEqualTo(1L);
             assertThat(client.call("EVAL", check, "0", "open", "event", "data")).isEqualTo(1L);
-            assertThat(client.call("EVAL", check, "0", "closed", "event", "data")).isEqualTo(0L);
+            assertThat(client.call("EVAL", check, "0", "closed", "event", "data"))
+                    .isEqualTo(0L);
         }
     }
 
