@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -86,7 +87,8 @@ final class PendingEventMemoryTest {
     /** The ids that a read of the group g gets. */
     private static List<String> read(String options) throws IOException {
         List<?> rooms = (List<?>) redis.call(("XREADGROUP GROUP g " + options + " STREAMS room >").split(" "));
-        List<?> events = (List<?>) ((List<?>) rooms.getFirst()).get(1);
+        List<?> room = (List<?>) Objects.requireNonNull(rooms).getFirst();
+        List<?> events = (List<?>) room.get(1);
         return events.stream()
                 .map(event -> String.valueOf(((List<?>) event).getFirst()))
                 .toList();
