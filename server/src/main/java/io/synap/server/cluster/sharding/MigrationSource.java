@@ -18,6 +18,7 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -126,6 +127,10 @@ final class MigrationSource {
             return;
         }
         if (step == MigrationTarget.ALREADY_MIGRATED && begun.available() > 0 && begun.readBoolean()) {
+            if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
+                // An earlier version would serve the copy, and then remove it with the writes that it has accepted.
+                throw new IOException("the shard has left that group again; upgrade all members of this group");
+            }
             // If this group was restored from a backup of the cutover, the shard can have returned, and this copy be
             // the only one. Otherwise the poll of the owner removes it.
             writer.setPlacement(index, leaving, new ShardPlacement(State.SERVED, to, leaving.moves()));

@@ -44,6 +44,9 @@ public final class FeatureLevel {
     /** The level from which a shared group continues the delivery numbers of a deleted one. */
     public static final int CONTINUED_DELIVERIES = 7;
 
+    /** The level from which no leader serves a superseded copy of a shard. */
+    public static final int SUPERSEDED_SHARDS = 7;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
 

@@ -117,8 +117,8 @@ public final class KeyspaceScatterGather {
     }
 
     /**
-     * Deletes all keys, group by group, and returns their number. Each group first sets a deadline that ends before the retries do, so an
-     * attempt that has timed out deletes nothing that is written after the error.
+     * Deletes all keys, group by group, and returns their number. Each group with shards first sets a deadline that ends before the
+     * retries do, and refuses later attempts. An earlier version sets none.
      */
     static CompletionStage<Long> flush(ShardAccessor access) {
         return access.groups().scatterGather().start(shards -> {
