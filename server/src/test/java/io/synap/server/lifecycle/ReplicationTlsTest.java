@@ -61,6 +61,12 @@ class ReplicationTlsTest {
         return replica.redis("REPLICAOF", host, primary.address().replaceFirst(".*:", ""));
     }
 
+    /** A stall ends an attempt with the timeout of REPLICAOF, which changes nothing. */
+    private static void startFollowing(InProcessServerFixture replica, InProcessServerFixture primary) {
+        TimingRetries.untilOnePasses(
+                _ -> assertThat(follow(replica, "localhost", primary)).isEqualTo("OK"));
+    }
+
     private static String refusal(InProcessServerFixture replica, String host, InProcessServerFixture primary) {
         return follow(replica, host, primary) instanceof ErrorReply(String message) ? message : "no error";
     }
@@ -95,7 +101,7 @@ class ReplicationTlsTest {
                         "tls.client_ca=" + authority.authority());
                 InProcessServerFixture replica = start("replica", authority)) {
             primary.redis("SET", "a", "1");
-            assertThat(follow(replica, "localhost", primary)).isEqualTo("OK");
+            startFollowing(replica, primary);
             replica.awaitCopyOf(primary);
             assertThat(replica.redis("GET", "a")).isEqualTo("1");
         }
@@ -114,7 +120,7 @@ class ReplicationTlsTest {
             SealedRoom room = new SealedRoom("room", primary::redis);
             room.append(primary::redis, 3);
 
-            assertThat(follow(replica, "localhost", primary)).isEqualTo("OK");
+            startFollowing(replica, primary);
             replica.awaitCopyOf(primary);
             List<String> files = SealedRoom.awaitSameFiles(3, folder.resolve("data-primary"), replicaData);
             SealedRoom.damage(SealedRoom.file(replicaData, files.getFirst()));

@@ -897,6 +897,15 @@ public final class ShardAccessor {
         admission.admitRemoval();
     }
 
+    /**
+     * For each step of a long write. A former leader must return it at once, because a forwarding member waits only for seconds.
+     *
+     * @throws SynapException as {@link DataNode#refusal}
+     */
+    public void ensureWriteRole() {
+        node.ensureServing();
+    }
+
     /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
     public void ensureDiskSpace() {
         admission.ensureDiskSpace();

@@ -111,6 +111,9 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         if (versions == null) {
             return locked(request, false);
         }
+        if (hasDestination()) {
+            request.access().ensureWriteRole();
+        }
         if (!work(request)) {
             return false;
         }

@@ -170,6 +170,7 @@ public final class KeyMoveService {
         /** Prepares some items; returns true when {@link #execute} follows. */
         public boolean step() {
             try {
+                access.ensureWriteRole();
                 return !isUsable || target.step();
             } catch (SynapException refused) {
                 // The move itself does not need the memory for results, and reports other errors again.

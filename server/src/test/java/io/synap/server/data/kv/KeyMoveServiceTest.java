@@ -1,0 +1,48 @@
+package io.synap.server.data.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.kv.KeyMoveService.Kind;
+import io.synap.server.data.kv.KeyMoveService.Order;
+import io.synap.server.data.kv.KeyMoveService.StagedMove;
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class KeyMoveServiceTest {
+    @Test
+    void aFormerLeaderRefusesACopyAtItsNextStep() throws IOException {
+        SynapServer server = TestServer.start("persistence.enabled=false");
+        try (RespClient redis = new RespClient(server.respPort())) {
+            Stream<String> members = IntStream.range(0, 10_000).mapToObj(Integer::toString);
+            redis.call(Stream.concat(Stream.of("SADD", "large"), members).toArray(String[]::new));
+            DataNode node = TestServer.node(server);
+            Order copy = new Order(Kind.COPY, name("large"), name("copy"), 1, false);
+            KeyMoveService moves = new KeyMoveService(node.newAccess());
+
+            try (StagedMove staged = Objects.requireNonNull(moves.stage(copy))) {
+                assertThat(staged.step()).isFalse();
+                node.become(ReplicationRole.LOADING);
+
+                assertThat(staged.step()).isTrue();
+                assertThatExceptionOfType(SynapException.class).isThrownBy(staged::execute);
+            }
+        } finally {
+            server.close();
+        }
+    }
+
+    private static NativeByteString name(String text) {
+        return new NativeByteString().set(text);
+    }
+}
