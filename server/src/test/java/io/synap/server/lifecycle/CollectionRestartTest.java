@@ -69,8 +69,11 @@ class CollectionRestartTest {
                 "server.event_loops=1",
                 "scripts.time_millis_max=10000");
         try (SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
-            var _ = embedded.command(
-                    "script.eval", new Arguments().text("script", "redis.call('set','k',1) while true do end"));
+            Arguments script = new Arguments().text("script", "redis.call('set','k',1) while true do end");
+            // The calling thread runs the first slices, which can take until the timeout.
+            Thread.ofPlatform().start(() -> {
+                var _ = embedded.command("script.eval", script);
+            });
             Eventually.until(() -> TestServer.node(server)
                     .engine()
                     .shard(HashSlots.shardOf(new byte[] {'k'}))

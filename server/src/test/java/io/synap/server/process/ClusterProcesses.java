@@ -421,7 +421,11 @@ public final class ClusterProcesses implements AutoCloseable {
     void awaitOnAll(String key, String value) {
         for (int i = 0; i < COUNT; i++) {
             int member = i;
-            Eventually.untilAskingRarely(() -> value.equals(callItself(member, "GET", key)));
+            try {
+                Eventually.untilAskingRarely(() -> value.equals(callItself(member, "GET", key)));
+            } catch (AssertionError timeout) {
+                throw new AssertionError("n" + member + " answers " + callItself(member, "GET", key) + logs(), timeout);
+            }
         }
     }
 
