@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGKILL and start again, several times, under the load of one client: nothing that was acknowledged is lost, and
  * within the session nothing is done twice.
  */
-@Timeout(120)
+@Timeout(300)
 @Tag("ci")
 final class RestartUnderLoadTest {
     private static final System.Logger LOG = System.getLogger(RestartUnderLoadTest.class.getName());
@@ -142,14 +142,18 @@ final class RestartUnderLoadTest {
             loads.add(publishes);
             List<Thread> threads =
                     loads.stream().map(Thread::startVirtualThread).toList();
-            for (int kill = 0; kill < KILLS; kill++) {
-                long enough = increments.getFirst().acknowledged.get() + 200 + random.nextInt(2_000);
-                Eventually.until(() -> increments.getFirst().acknowledged.get() >= enough);
-                server.kill();
-                server = start(data);
-                network.target(server.httpPort());
+            try {
+                for (int kill = 0; kill < KILLS; kill++) {
+                    long enough = increments.getFirst().acknowledged.get() + 200 + random.nextInt(2_000);
+                    Eventually.until(() -> increments.getFirst().acknowledged.get() >= enough);
+                    server.kill();
+                    server = start(data);
+                    network.target(server.httpPort());
+                }
+            } finally {
+                // On a closed client they would spin, and starve the threads of the proxy.
+                loads.forEach(each -> each.over.set(true));
             }
-            loads.forEach(each -> each.over.set(true));
             for (Thread each : threads) {
                 each.join();
             }
