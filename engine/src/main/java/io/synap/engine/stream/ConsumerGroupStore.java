@@ -9,6 +9,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeletedGroupDeliveries;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.engine.stream.ConsumerGroupImageCodec.PartlyRestoredGroup;
+import io.synap.engine.stream.SharedConsumerGroup.DeliveryThrottle;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -144,9 +145,9 @@ final class ConsumerGroupStore {
         if (group == null) {
             return true;
         }
-        GroupDeliveryThrottle throttle = group.throttle;
+        DeliveryThrottle throttle = group.throttle;
         if (throttle == null || throttle.period != period) {
-            throttle = new GroupDeliveryThrottle(group, period);
+            throttle = new DeliveryThrottle(group, period);
             group.throttle = throttle;
         }
         return throttle.admits(EncodedOperation.type(operation), body);
@@ -181,7 +182,7 @@ final class ConsumerGroupStore {
 
     private void changed(SharedConsumerGroup group, long protectedBefore) {
         reschedule(group);
-        GroupDeliveryThrottle throttle = group.throttle;
+        DeliveryThrottle throttle = group.throttle;
         if (throttle != null && throttle.resumes()) {
             rooms.ready(group.room);
         }
