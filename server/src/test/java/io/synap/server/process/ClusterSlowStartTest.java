@@ -15,6 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @Tag("nightly")
 class ClusterSlowStartTest {
@@ -38,7 +39,7 @@ class ClusterSlowStartTest {
 
         public static void hold() throws InterruptedException {
             ELECTED.await();
-            System.err.println(HELD);
+            LoggerFactory.getLogger(SlowStartAgent.class).warn(HELD);
         }
 
         public static void release() {

@@ -108,12 +108,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private CompletableFuture<Void> memoryTransfer = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable RaftNode raftNode;
-    /** Ratis can elect this member before {@link #start} has set {@link #raftNode}. */
-    private final CountDownLatch started = new CountDownLatch(1);
-
     private final CountDownLatch closing = new CountDownLatch(1);
     /** The members that did not answer this leader for some time. */
     private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
+    /** Ratis can elect this member before {@link #start} has set {@link #raftNode}. */
+    private final CountDownLatch started = new CountDownLatch(1);
 
     public ClusterMemberRuntime(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -337,24 +336,14 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         return done;
     }
 
-    private void becomeLeader(long term) {
-        try {
-            started.await();
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-            return;
-        }
+    private void becomeLeader(long term) throws InterruptedException {
+        started.await();
         RaftNode open = Objects.requireNonNull(raftNode);
         // A member that has just stepped down can be elected again before it restarts.
         if (divergenceDetector.hasDiverged()) {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
         } else if (node.role() == ReplicationRole.REPLICA) {
-            try {
-                if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
-                    return;
-                }
-            } catch (InterruptedException stopping) {
-                Thread.currentThread().interrupt();
+            if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
                 return;
             }
             LOG.info("this server leads the cluster, in term {}", term);
@@ -451,7 +440,13 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         public void onLeaderReady(long term) {
             leaderChanges.increment();
             leadership.leader(leadership.self());
-            change(() -> becomeLeader(term));
+            change(() -> {
+                try {
+                    becomeLeader(term);
+                } catch (InterruptedException stopping) {
+                    Thread.currentThread().interrupt();
+                }
+            });
         }
 
         @Override
