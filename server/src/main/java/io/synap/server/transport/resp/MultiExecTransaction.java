@@ -17,6 +17,7 @@ import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,10 +103,14 @@ public final class MultiExecTransaction {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         if (!call.allowed().isAll()) {
-            command.resourceNames(arguments).forEach(name -> call.allowed().require(call.argument(name)));
+            RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
-        if (command.publishesToRoom()) {
-            call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        if (command.publishes()) {
+            call.allowed().require(call.argument(1));
+            if (command.writes()) {
+                // SPUBLISH to a room needs this beside the permission of its descriptor.
+                call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+            }
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {
