@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * processed again by the next owner.
  */
 final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
+    private static final System.Logger LOG = System.getLogger(Worker.class.getName());
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
 
@@ -146,10 +147,11 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             // Commits of earlier generations are refused, so hold them back.
             commits.hold();
             awaitCommits(joined);
-            Map<Integer, Long> committed = committed();
+            Map<Integer, Long> committed = committed(offsets());
             boolean others = place.epoch().isEmpty() && followed != 0 && place.generation() != followed + 1;
             // Decided once, because the late answer to a commit changes it.
             Set<Integer> stale = new HashSet<>(place.revoked());
+            stale.addAll(commits.starting());
             all().forEach(run -> stale.add(run.partition()));
             stale.removeIf(partition -> !others && !commits.isReset(partition, committed.get(partition)));
             stop(run -> stale.contains(run.partition()), true);
@@ -187,12 +189,15 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /**
-     * The partitions whose commits stay valid unless their offset was reset: those that keep their run, and those that
-     * are revoked but not released yet.
+     * The partitions whose commits stay valid unless their offset was reset: those that keep their run or still wait for
+     * it in the same membership, and those that are revoked but not released yet.
      */
     private synchronized Set<Integer> continuing(MemberAssignment place) {
         Set<Integer> continuing = new HashSet<>(runs.keySet());
         continuing.addAll(place.revoked());
+        if (followed != 0) {
+            commits.starting().stream().filter(place::has).forEach(continuing::add);
+        }
         leaving.values().stream()
                 .filter(run -> place.has(run.partition()) && !run.isAbandoned())
                 .forEach(run -> continuing.add(run.partition()));
@@ -221,9 +226,18 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             }
         }
         awaitCommits(joined);
+        // Their commit is retried with the same offset: a later one would skip the events in between.
+        fresh.removeAll(commits.starting());
+        if (fresh.isEmpty()) {
+            return;
+        }
         Map<Integer, From> starts = starts(place.assignment(), fresh);
-        // So that the group has the start offsets before the first event is processed.
         awaitCommits(joined);
+        if (fresh.removeAll(commits.starting())) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "partitions of the group " + options.group + " wait until their start offsets are committed");
+        }
         Handler<RoomEvent<T>> observed = ObservedHandler.of(
                 options.groups.caller(), place.assignment().source(), RoomEvent::headers, Handler.ofOne(handler));
         for (int partition : fresh) {
@@ -243,16 +257,18 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     /** The offsets at which runs start; a partition without one starts at the configured position. */
     private Map<Integer, From> starts(Assignment assignment, Set<Integer> partitions) {
         Map<Integer, From> starts = new HashMap<>();
-        for (CommittedOffset each : Caller.await(options.groups.offsets(options.group))) {
+        List<CommittedOffset> offsets = offsets();
+        Map<Integer, Long> committed = committed(offsets);
+        for (CommittedOffset each : offsets) {
             int partition = each.partition();
             if (!partitions.contains(partition)) {
                 continue;
             }
             OptionalLong offset = each.committedOffset();
-            commits.started(partition, offset.isPresent() ? offset.getAsLong() : null);
+            commits.started(partition, committed.get(partition));
             if (offset.isEmpty()) {
                 offset = resolveRelativeStart(assignment.room(partition), each.nextOffset());
-                offset.ifPresent(start -> commits.handled(partition, start));
+                offset.ifPresent(start -> commits.addStart(partition, start));
             }
             offset.ifPresent(start -> starts.put(partition, From.offset(start)));
         }
@@ -274,9 +290,13 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         return options.start.equals(From.next()) ? end : OptionalLong.empty();
     }
 
-    private Map<Integer, Long> committed() {
+    private List<CommittedOffset> offsets() {
+        return Caller.await(options.groups.offsets(options.group));
+    }
+
+    private static Map<Integer, Long> committed(List<CommittedOffset> offsets) {
         Map<Integer, Long> committed = new HashMap<>();
-        for (CommittedOffset each : Caller.await(options.groups.offsets(options.group))) {
+        for (CommittedOffset each : offsets) {
             each.committedOffset().ifPresent(offset -> committed.put(each.partition(), offset));
         }
         return committed;

@@ -4,6 +4,7 @@ import io.synap.client.callback.OwnThreads;
 import io.synap.client.error.RejectedException;
 import io.synap.client.transport.Caller;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -30,6 +31,8 @@ final class OffsetCommitter {
     private final Map<Integer, @Nullable Long> committed = new HashMap<>();
     /** For each partition, a number that stays the same while this member owns it without interruption. */
     private final Map<Integer, Long> tenures = new HashMap<>();
+    /** The partitions whose start offset is not committed yet. */
+    private final Set<Integer> starting = new HashSet<>();
 
     private long lastTenure;
     private @Nullable Assignment as;
@@ -59,6 +62,7 @@ final class OffsetCommitter {
             waiting.keySet().retainAll(continuing);
             tenures.keySet().retainAll(continuing);
             committed.keySet().retainAll(continuing);
+            starting.retainAll(continuing);
             for (int partition : assignment.partitions()) {
                 if (!continuing.contains(partition)) {
                     tenures.put(partition, ++lastTenure);
@@ -71,6 +75,18 @@ final class OffsetCommitter {
     /** Processing of a partition starts at the offset that the group has committed. */
     synchronized void started(int partition, @Nullable Long offset) {
         committed.put(partition, offset);
+    }
+
+    /** Adds the first offset of a partition to the next commit. The partition is {@link #starting} until a commit succeeds. */
+    synchronized void addStart(int partition, long offset) {
+        if (tenures.containsKey(partition)) {
+            starting.add(partition);
+            waiting.putIfAbsent(partition, offset);
+        }
+    }
+
+    synchronized Set<Integer> starting() {
+        return Set.copyOf(starting);
     }
 
     /** Whether the server's offset differs from the last one committed here, because it was reset. */
@@ -125,6 +141,7 @@ final class OffsetCommitter {
                 }
                 if (reason == null) {
                     committed.put(partition, offset);
+                    starting.remove(partition);
                 } else {
                     // The commit is repeated, in the next generation if that was the reason. Committing twice has no
                     // further effect.

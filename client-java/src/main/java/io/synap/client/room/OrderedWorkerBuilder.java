@@ -63,6 +63,7 @@ public final class OrderedWorkerBuilder<T> {
     /**
      * Where to start in a partition without a committed offset. Default: the first event. The worker commits the offset
      * of {@link From#next} or {@link From#last} when it gets the partition, so a restart or a rebalance skips no events.
+     * It retries a failed commit, and processes no event of the partition before the commit succeeds.
      */
     public OrderedWorkerBuilder<T> startAt(From from) {
         start = Objects.requireNonNull(from, "from");
