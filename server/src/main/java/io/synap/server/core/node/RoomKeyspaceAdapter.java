@@ -4,6 +4,8 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyOperationExecutor;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.stream.RoomCopier;
 import io.synap.engine.stream.RoomTable;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -55,6 +57,17 @@ public final class RoomKeyspaceAdapter {
     public @Nullable StreamRoom find(Shard shard, long name, int length) {
         StreamRoom room = shard.streams().find(name, length);
         return room != null && isKey(room) ? room : null;
+    }
+
+    /** The memory that the key or room with this name occupies; 0 if it is absent. Locks its shard. */
+    public long usedBytes(long name, int length) {
+        try {
+            long entry = access.peekEntry(name, length);
+            StreamRoom room = find(access.openShard(), name, length);
+            return entry != 0 ? KeyValueEntry.bytes(entry) : room != null ? RoomCopier.bytes(room) : 0;
+        } finally {
+            access.close();
+        }
     }
 
     boolean seesAny() {

@@ -865,7 +865,7 @@ public final class ShardAccessor {
      * @throws SynapException OUT_OF_MEMORY if they cannot
      */
     public void admit(long bytes) {
-        admission.admitBytes(bytes, this);
+        admission.admitBytes(bytes, bytes, this);
     }
 
     /** As {@link #admit(long)}, for an entry. The key {@code spared} is not evicted for it. */

@@ -64,6 +64,11 @@ public final class ShardBatchWriter {
         admission.admit(batch, 0, access);
     }
 
+    /** Admits operations that create a room and fill it. A shard cannot calculate their growth, because the room does not exist yet. */
+    public void admit(OperationBatch batch, long growthBytes) {
+        admission.admitBytes(growthBytes, batch.bytes(), access);
+    }
+
     /**
      * Applies and logs operations whose shards are all locked by the accessor. The caller first rules out all rejections except
      * VALUE_TOO_LARGE, because a rejected operation is skipped.

@@ -236,11 +236,11 @@ final class WriteAdmissionControl {
     }
 
     /** Admits growth of queues, rooms and topics. */
-    void admitBytes(long bytes, ShardAccessor access) {
+    void admitBytes(long bytes, long logBytes, ShardAccessor access) {
         if (!fits(bytes, false)) {
             freeMemory(bytes, 0, false, 0, 0, access);
         }
-        admitted(bytes, bytes);
+        admitted(bytes, logBytes);
     }
 
     /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link DataMemoryBudget.GroupPressure}. */

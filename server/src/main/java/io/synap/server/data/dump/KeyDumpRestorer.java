@@ -98,7 +98,13 @@ public final class KeyDumpRestorer {
         for (int i = 0; i < batch.count(); i++) {
             (i == creation ? KeyspaceEventType.RESTORE : KeyspaceEventType.NONE).writeTo(batch.operation(i));
         }
-        access.batches().admit(batch);
+        if (room == null) {
+            access.batches().admit(batch);
+        } else {
+            // At least 1, because the size is an estimate: above the limit, no replacement may add to the excess.
+            long growth = room.estimatedBytes() - access.rooms().usedBytes(key.address(), key.length());
+            access.batches().admit(batch, Math.max(1, growth));
+        }
     }
 
     /** Returns false if the payload has something that is not supported, such as a part above the limit. */

@@ -45,6 +45,12 @@ final class StreamDumpRestorer {
     /** The index of the operation that creates the room. The one before it removes a key with the name. */
     static final int CREATION = 1;
 
+    /** The approximate memory of a room with its first chunk. */
+    private static final int ROOM_BYTES = 600;
+
+    /** The approximate memory of a pending entry with its index items. */
+    private static final int PENDING_ENTRY_BYTES = 120;
+
     private static final List<byte[]> STAND_IN = List.of(new byte[0], new byte[0]);
 
     private final StreamService rooms;
@@ -71,6 +77,9 @@ final class StreamDumpRestorer {
 
     /** The approximate heap of the groups and their consumers. */
     private long heapBytes;
+
+    /** The approximate memory of the events and pending entries. A stored event is about as large as an encoded one. */
+    private long nativeBytes;
 
     private long events;
     private boolean isAppending;
@@ -184,12 +193,14 @@ final class StreamDumpRestorer {
 
     private void endAppend() {
         if (isAppending) {
+            nativeBytes += rooms.encodedBytes();
             batch.add(rooms.endAppend());
             isAppending = false;
         }
     }
 
     private void claim(RdbValueElement.Pending event) {
+        nativeBytes += PENDING_ENTRY_BYTES;
         batch.add(new SharedGroupOperation.Claim(
                 name,
                 Bytes.of(event.group()),
@@ -227,6 +238,11 @@ final class StreamDumpRestorer {
                     deadline,
                     0);
         }
+    }
+
+    /** What the room will count against the memory limit, once all items are added. */
+    long estimatedBytes() {
+        return heapBytes + nativeBytes + ROOM_BYTES + key.length();
     }
 
     /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */

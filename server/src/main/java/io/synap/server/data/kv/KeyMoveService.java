@@ -105,11 +105,8 @@ public final class KeyMoveService {
         int before = access.database();
         access.select(database);
         try {
-            long entry = access.peekEntry(key.address(), key.length());
-            StreamRoom room = access.rooms().find(access.openShard(), key.address(), key.length());
-            return entry != 0 ? KeyValueEntry.bytes(entry) : room != null ? RoomCopier.bytes(room) : 0;
+            return access.rooms().usedBytes(key.address(), key.length());
         } finally {
-            access.close();
             access.select(before);
         }
     }
