@@ -98,8 +98,7 @@ final class ConsumerGroupStore {
             outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        RoomConsumerGroups itsGroups = room.groups;
-        SharedConsumerGroup group = itsGroups == null ? null : itsGroups.find(name, length);
+        SharedConsumerGroup group = find(room, name, length);
         if (group == null) {
             outcome.rejected(ErrorCode.GROUP_NOT_FOUND, 0);
             return;
@@ -128,8 +127,7 @@ final class ConsumerGroupStore {
             long growth = admin.growth(room, name, length);
             return room != null || growth == 0 ? growth : growth + StreamRoom.OVERHEAD_BYTES + roomLength;
         }
-        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
-        SharedConsumerGroup group = itsGroups == null ? null : itsGroups.find(name, length);
+        SharedConsumerGroup group = find(room, name, length);
         boolean makesConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
                 && group != null
                 && group.consumer(body.bytes(), body.bytesLength()) == null;
@@ -139,9 +137,7 @@ final class ConsumerGroupStore {
     /** See {@link ShardStreamStore#throttle}. */
     boolean throttle(long operation, long period) {
         StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
-        SharedConsumerGroup group =
-                itsGroups == null ? null : itsGroups.find(body.of(operation).bytes(), body.bytesLength());
+        SharedConsumerGroup group = find(room, body.of(operation).bytes(), body.bytesLength());
         if (group == null) {
             return true;
         }
@@ -151,6 +147,11 @@ final class ConsumerGroupStore {
             group.throttle = throttle;
         }
         return throttle.admits(EncodedOperation.type(operation), body);
+    }
+
+    private static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, long name, int length) {
+        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
+        return itsGroups == null ? null : itsGroups.find(name, length);
     }
 
     /** Returns whether anything changed. */

@@ -23,6 +23,29 @@ final class GroupClaimExecutor {
     /** The upper limit for this number, unless more events may be returned: checking takes time under the lock. */
     private static final int LOOKS_MAX = 10_000;
 
+    /** The body of a claim between the consumer's name and the ids. */
+    record Arguments(
+            long idleMillis,
+            long deliveredAt,
+            long deliveries,
+            boolean force,
+            boolean justIds,
+            long lastMillis,
+            long lastNumber,
+            int consumersMax) {
+        static Arguments read(OperationBodyReader body) {
+            return new Arguments(
+                    body.getLong(),
+                    body.getLong(),
+                    body.getLong(),
+                    body.getByte() != 0,
+                    body.getByte() != 0,
+                    body.getLong(),
+                    body.getLong(),
+                    body.getInt());
+        }
+    }
+
     private final ConsumerGroupStore space;
     private final GroupAckExecutor settlement;
     private final OperationBodyReader body;
@@ -46,7 +69,6 @@ final class GroupClaimExecutor {
     private void begin(SharedConsumerGroup group, long now) {
         consumerName = body.bytes();
         consumerNameLength = body.bytesLength();
-        idleMillis = body.getLong();
         changed = false;
         consumer = group.consumer(consumerName, consumerNameLength);
         if (consumer != null) {
@@ -57,16 +79,16 @@ final class GroupClaimExecutor {
     /** Returns whether anything changed. */
     boolean claim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
-        long asked = body.getLong();
-        long deliveredAt = asked < 0 || asked > now ? now : asked;
-        long deliveries = body.getLong();
-        boolean force = body.getByte() != 0;
-        justIds = body.getByte() != 0;
-        goTo(group, body.getLong(), body.getLong());
-        consumersMax = body.getInt();
+        Arguments claim = Arguments.read(body);
+        long deliveredAt = claim.deliveredAt() < 0 ? now : Math.min(claim.deliveredAt(), now);
+        long deliveries = claim.deliveries();
+        idleMillis = claim.idleMillis();
+        justIds = claim.justIds();
+        consumersMax = claim.consumersMax();
+        goTo(group, claim.lastMillis(), claim.lastNumber());
         long claimed = 0;
         while (body.hasMore()) {
-            long offset = claimable(group, body.getLong(), body.getLong(), force, now);
+            long offset = claimable(group, body.getLong(), body.getLong(), claim.force(), now);
             if (offset < 0) {
                 continue;
             }
@@ -157,6 +179,7 @@ final class GroupClaimExecutor {
     /** Returns whether anything changed. The last delivery may be a cursor, where the next claim continues. */
     boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
+        idleMillis = body.getLong();
         long offset = group.pendingCeilingOfId(body.getLong(), body.getLong());
         int countLeft = body.getInt();
         long bytesLeft = body.getLong();

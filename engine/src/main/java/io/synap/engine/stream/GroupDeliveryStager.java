@@ -42,7 +42,7 @@ final class GroupDeliveryStager {
                     reread(consumer);
                 }
             }
-            case OperationType.SHARED_CLAIM -> claim(now - body.getLong());
+            case OperationType.SHARED_CLAIM -> claim(now);
             case OperationType.SHARED_AUTO_CLAIM -> autoClaim(now - body.getLong());
             default -> throw new IllegalArgumentException("an operation of type " + type + " delivers no events");
         }
@@ -79,8 +79,11 @@ final class GroupDeliveryStager {
     }
 
     private void read() {
-        readLimits();
-        boolean noAck = body.getByte() != 0;
+        var read = GroupReadExecutor.Arguments.read(body);
+        countAt = read.countAt();
+        countMax = read.countMax();
+        bytesLeft = read.bytesMax();
+        boolean noAck = read.noAck();
         if (!noAck && group.availableCount() == 0 && group.isFull()) {
             return;
         }
@@ -119,18 +122,14 @@ final class GroupDeliveryStager {
         }
     }
 
-    private void claim(long deliveredBy) {
-        // The time and the number of deliveries to set.
-        body.skip(2 * Long.BYTES);
-        boolean force = body.getByte() != 0;
-        boolean justIds = body.getByte() != 0;
-        // The group's next position, and the limit of consumers.
-        body.skip(2 * Long.BYTES + Integer.BYTES);
-        while (!justIds && body.hasMore()) {
+    private void claim(long now) {
+        var claim = GroupClaimExecutor.Arguments.read(body);
+        long deliveredBy = now - claim.idleMillis();
+        while (!claim.justIds() && body.hasMore()) {
             long millis = body.getLong();
             long number = body.getLong();
             long block = group.ledger.findById(millis, number);
-            if (block != 0 ? PendingStreamEntry.deliveredAt(block) <= deliveredBy : force) {
+            if (block != 0 ? PendingStreamEntry.deliveredAt(block) <= deliveredBy : claim.force()) {
                 long event = group.room.eventWithId(millis, number);
                 add(event == 0 && block != 0 ? group.event(block) : event);
             }

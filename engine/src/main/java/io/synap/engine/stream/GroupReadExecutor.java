@@ -12,6 +12,18 @@ final class GroupReadExecutor {
     /** The maximum number of removed events that one operation skips. */
     static final int GONE_MAX = 1000;
 
+    /**
+     * The body of a read after the consumer's name.
+     *
+     * @param countAt the address of the count, which may be lowered before the operation is executed
+     */
+    record Arguments(long countAt, int countMax, long bytesMax, boolean noAck, long leaseMillis, int consumersMax) {
+        static Arguments read(OperationBodyReader body) {
+            return new Arguments(
+                    body.position(), body.getInt(), body.getLong(), body.getByte() != 0, body.getLong(), body.getInt());
+        }
+    }
+
     private final ConsumerGroupStore space;
     private final GroupAckExecutor settlement;
     private final OperationBodyReader body;
@@ -49,21 +61,20 @@ final class GroupReadExecutor {
     boolean read(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = body.bytes();
         int length = body.bytesLength();
-        begin(body.getInt(), body.getLong());
-        boolean noAck = body.getByte() != 0;
-        long leaseMillis = body.getLong();
-        int consumersMax = body.getInt();
+        Arguments read = Arguments.read(body);
+        begin(read.countMax(), read.bytesMax());
+        boolean noAck = read.noAck();
         if (!noAck && group.availableCount() == 0 && group.isFull() && nextNew(group) >= 0) {
             outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
             outcome.number(group.pendingCount());
             return false;
         }
         int consumersBefore = group.consumerCount();
-        GroupConsumer consumer = space.consumer(group, name, length, consumersMax, now, outcome);
+        GroupConsumer consumer = space.consumer(group, name, length, read.consumersMax(), now, outcome);
         if (consumer == null) {
             return false;
         }
-        long leaseEnd = group.leaseEnd(now, leaseMillis);
+        long leaseEnd = group.leaseEnd(now, read.leaseMillis());
         redeliver(group, consumer, noAck, leaseEnd, now, sink);
         deliverNew(group, consumer, noAck, leaseEnd, now, sink);
         if (count > 0) {

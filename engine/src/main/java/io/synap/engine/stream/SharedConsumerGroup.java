@@ -384,7 +384,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
             // The consumer's name.
             var _ = body.bytes();
             boolean admits = switch (type) {
-                case OperationType.SHARED_READ -> admitsRead(body, free);
+                case OperationType.SHARED_READ -> admitsRead(GroupReadExecutor.Arguments.read(body), free);
                 case OperationType.SHARED_CLAIM -> forcedCount(body) <= free;
                 default -> true;
             };
@@ -392,29 +392,20 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
             return admits;
         }
 
-        private boolean admitsRead(OperationBodyReader body, long free) {
-            long countAt = body.position();
-            int count = body.getInt();
-            // The limit of bytes.
-            body.skip(Long.BYTES);
-            boolean noAck = body.getByte() != 0;
-            if (noAck || GroupReadExecutor.nextNew(group) < 0) {
+        private boolean admitsRead(GroupReadExecutor.Arguments read, long free) {
+            if (read.noAck() || GroupReadExecutor.nextNew(group) < 0) {
                 return true;
             }
             long countMax = group.availableCount() + free;
-            if (countMax > 0 && countMax < count) {
-                RawMemory.putInt(countAt, (int) countMax);
+            if (countMax > 0 && countMax < read.countMax()) {
+                RawMemory.putInt(read.countAt(), (int) countMax);
             }
             return countMax > 0;
         }
 
         /** The most events that a claim makes pending. */
         private long forcedCount(OperationBodyReader body) {
-            // The idle time, and the time and the number of deliveries to set.
-            body.skip(3 * Long.BYTES);
-            boolean force = body.getByte() != 0;
-            // Whether only ids are returned, the group's next position, and the limit of consumers.
-            body.skip(1 + 2 * Long.BYTES + Integer.BYTES);
+            boolean force = GroupClaimExecutor.Arguments.read(body).force();
             long count = 0;
             while (force && body.hasMore()) {
                 count += group.ledger.findById(body.getLong(), body.getLong()) == 0 ? 1 : 0;
