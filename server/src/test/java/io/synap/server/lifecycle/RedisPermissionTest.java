@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountFixture;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients of the Redis protocol authenticate, and can then do what their permissions say. */
@@ -213,6 +215,27 @@ class RedisPermissionTest {
             assertThat(client.call("EVAL", check, "0", "open", "event", "data")).isEqualTo(1L);
             assertThat(client.call("EVAL", check, "0", "closed", "event", "data"))
                     .isEqualTo(0L);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "other, SET otherLONG v, key exceeds",
+        "other, SPUBLISH otherLONG event data, key exceeds",
+        "other, SET mine v, NOPERM",
+        "other, PUBLISH mine message, NOPERM",
+        "other, SPUBLISH mine message, NOPERM",
+        "publisher, SPUBLISH closed event data, NOPERM"
+    })
+    void aRefusedNameAbortsATransactionWhenItIsQueued(String user, String line, String error) throws IOException {
+        String[] request =
+                line.replace("LONG", "x".repeat(EncodedOperation.KEY_BYTES_MAX)).split(" ", -1);
+        try (RespClient client = client(user)) {
+            assertThat(client.call(request)).asString().contains(error);
+            assertThat(client.call("MULTI")).isEqualTo("OK");
+            assertThat(client.call("SPUBLISH", "other", "message")).isEqualTo("QUEUED");
+            assertThat(client.call(request)).asString().contains(error);
+            assertThat(client.call("EXEC")).asString().contains("EXECABORT");
         }
     }
 
