@@ -1,0 +1,78 @@
+package io.synap.server.cluster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.synap.engine.Shard;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.replication.raft.ClusterMember;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A single server acts as the source in group 1, because a leader would raise its feature level at once. */
+@Timeout(60)
+@Tag("ci")
+final class MigrationSourceTest {
+    private final TwoGroupCluster groups;
+    private final SynapServer server;
+    private final DataNode node;
+
+    MigrationSourceTest(@TempDir Path folder) throws IOException {
+        groups = new TwoGroupCluster(folder).join();
+        List<String> settings =
+                List.of("persistence.dir=" + folder.resolve("source"), "http.enabled=false", "resp.port=0");
+        server = TestServer.start(SynapConfig.load(null, Map.of(), settings));
+        node = TestServer.node(server);
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+        groups.close();
+    }
+
+    @Test
+    void resumedCutoverMarksItsCopyOnlyWhenAllMembersKnowTheMark() throws Exception {
+        groups.move("returned", 2);
+        groups.move("returned", 1);
+        Shard copy = node.engine().shard(ShardGroupCluster.shardOf("returned"));
+        ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
+        new ShardMigrationCommitter(node).setPlacement(copy.index(), ShardPlacement.FIRST, leaving);
+
+        raiseLevel(FeatureLevel.SUPERSEDED_SHARDS - 1);
+        assertThatIOException().isThrownBy(() -> resumeCutover(copy)).withMessageContaining("upgrade all members");
+        assertThat(copy.placement()).isEqualTo(leaving);
+
+        raiseLevel(FeatureLevel.SUPERSEDED_SHARDS);
+        resumeCutover(copy);
+        assertThat(copy.placement().isSuperseded()).isTrue();
+    }
+
+    private void raiseLevel(int level) {
+        node.featureLevel().raise(level);
+        Eventually.until(() -> node.featureLevel().get() == level);
+    }
+
+    private void resumeCutover(Shard shard) throws IOException, InterruptedException {
+        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.member(1))), null);
+        try (ShardLeaderClient target = new ShardLeaderClientFactory(groups.node(1), own).of(2)) {
+            ShardMigrationCommitter writer = new ShardMigrationCommitter(node);
+            new MigrationSource(node, TestServer.log(server), writer, target, shard.index(), 2).run();
+        }
+    }
+}
