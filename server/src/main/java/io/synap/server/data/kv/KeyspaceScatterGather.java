@@ -88,14 +88,24 @@ public final class KeyspaceScatterGather {
         questions.onShards(SCAN, KeyspaceScatterGather::answerScan);
     }
 
-    /** A group compares only the deadline that it has set itself, so the clocks of the groups need not agree. */
+    /**
+     * A group compares only the deadline that it has set itself, so the clocks of the groups need not agree. If only other groups have
+     * set one, it cannot tell whether the flush is late. Earlier versions send no deadlines.
+     */
     private static void ensureBeforeDeadline(DataNode node, DataInputStream deadlines) throws IOException {
+        boolean lacksOwnDeadline = deadlines.available() > 0;
         while (deadlines.available() > 0) {
             int group = deadlines.readInt();
             long deadline = deadlines.readLong();
             if (group == node.groups().self() && node.time().now() >= deadline) {
                 throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
             }
+            lacksOwnDeadline &= group != node.groups().self();
+        }
+        if (lacksOwnDeadline) {
+            throw new SynapException(
+                    ErrorCode.LEADER_LOST,
+                    "it may have reached group " + node.groups().self() + " too late");
         }
     }
 

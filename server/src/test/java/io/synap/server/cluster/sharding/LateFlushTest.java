@@ -24,23 +24,46 @@ class LateFlushTest {
     void flushThatHasTimedOutKeepsLaterWrites(@TempDir Path folder) throws IOException {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.move("{far}", 2);
-            var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
-            List<byte[]> delayed = new CopyOnWriteArrayList<>();
-            rpc.on(FLUSH, request -> {
-                delayed.add(request.readAllBytes());
-                throw new IOException("the test delays this attempt");
-            });
-            String reply = groups.post(1, "/command", "{\"command\":\"kv.flushall\",\"payload\":{}}");
-            KeyspaceScatterGather.serve(rpc);
-            assertThat(groups.call(2, "SET", "{far}later", "v")).isEqualTo("OK");
-
-            Throwable refusal = catchThrowable(() -> rpc.call(2, FLUSH, delayed.getLast()));
-
-            assertSoftly(softly -> {
-                softly.assertThat(groups.call(2, "GET", "{far}later")).isEqualTo("v");
-                softly.assertThat(reply).contains("LEADER_LOST", "may still take effect");
-                softly.assertThat(refusal).hasMessageContaining("too late");
-            });
+            assertLateFlushIsRefused(groups);
         }
+    }
+
+    @Test
+    void groupThatGetsItsFirstShardDuringAFlushKeepsLaterWrites(@TempDir Path folder) throws IOException {
+        try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
+            groups.startFirst(3);
+            groups.add(2);
+            groups.add(3);
+            groups.awaitKnown(3);
+            // A group with all shards would flush without an RPC.
+            groups.move("{other}", 3);
+            var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+            rpc.on(FLUSH, _ -> {
+                groups.move("{far}", 2);
+                KeyspaceScatterGather.serve(rpc);
+                throw new IOException("the shard moves before the next attempt");
+            });
+            assertLateFlushIsRefused(groups);
+        }
+    }
+
+    private static void assertLateFlushIsRefused(ShardGroupCluster groups) {
+        var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
+        List<byte[]> delayed = new CopyOnWriteArrayList<>();
+        rpc.on(FLUSH, request -> {
+            delayed.add(request.readAllBytes());
+            throw new IOException("the test delays this attempt");
+        });
+        String reply = groups.post(1, "/command", "{\"command\":\"kv.flushall\",\"payload\":{}}");
+        KeyspaceScatterGather.serve(rpc);
+        assertThat(groups.call(2, "SET", "{far}later", "v")).isEqualTo("OK");
+
+        Throwable refusal = catchThrowable(() -> rpc.call(2, FLUSH, delayed.getLast()));
+
+        assertSoftly(softly -> {
+            softly.assertThat(groups.call(2, "GET", "{far}later")).isEqualTo("v");
+            softly.assertThat(reply).contains("LEADER_LOST", "may still take effect");
+            softly.assertThat(refusal).hasMessageContaining("too late");
+        });
     }
 }
