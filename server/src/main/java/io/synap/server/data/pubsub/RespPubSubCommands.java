@@ -177,7 +177,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     private void publish(RespCommandContext call, boolean sharded) {
-        call.allowed().require(call.argument(1));
+        call.requirePublish(false);
         if (unsent > 0 || call.access().isInTransaction()) {
             publishLater(call, sharded);
             return;

@@ -3,8 +3,6 @@ package io.synap.server.transport.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -106,11 +104,7 @@ public final class MultiExecTransaction {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         if (command.publishes()) {
-            call.allowed().require(call.argument(1));
-            if (command.writes()) {
-                // SPUBLISH to a room needs this beside the permission of its descriptor.
-                call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
-            }
+            call.requirePublish(command.publishesToRoom());
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {

@@ -235,6 +235,14 @@ public final class RespCommandContext {
         allowed.rights().require(domain, permission, argument(index));
     }
 
+    /** @throws SynapException NO_PERMISSION if the client may not publish to the channel or room in argument 1 */
+    public void requirePublish(boolean toRoom) {
+        if (toRoom) {
+            require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        }
+        allowed.require(argument(1));
+    }
+
     /**
      * The address of the name of a key, queue or room.
      *

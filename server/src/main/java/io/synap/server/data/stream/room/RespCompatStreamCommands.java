@@ -4,8 +4,6 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -106,7 +104,7 @@ final class RespCompatStreamCommands {
 
     /** SPUBLISH room event data: replies with the event's offset. */
     void publish(RespCommandContext call) {
-        call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
+        call.requirePublish(true);
         rooms.beginAppend(call.nameAt(1), false);
         rooms.beginEvent();
         rooms.field(StreamEventFieldFormat.EVENT, call.argument(2));
