@@ -5,6 +5,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -23,11 +24,13 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -204,6 +207,23 @@ final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void close() {
         checkpoints.close();
+        if (directorySyncer != null) {
+            stopCacheEviction();
+        }
+    }
+
+    /**
+     * Ratis closes its log next. It joins the eviction thread under the write lock, and deadlocks if that thread waits for the lock.
+     * The thread cannot stop earlier: Ratis first applies all committed entries, which loads their segments into the heap.
+     */
+    private void stopCacheEviction() {
+        try {
+            Field eviction = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
+            eviction.setAccessible(true);
+            ((AwaitToRun) eviction.get(division().getRaftLog())).close();
+        } catch (ReflectiveOperationException changed) {
+            throw new IllegalStateException("cannot stop the cache eviction of Ratis", changed);
+        }
     }
 
     boolean hasUnproposedRecords() {

@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import static io.synap.replication.AwaitConditions.awaitTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,11 +12,16 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalOptions;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +54,33 @@ final class RaftNodeTest {
         assertThat(RaftGroupClient.peers(members))
                 .extracting(RaftPeer::getPriority)
                 .containsExactly(0, 0);
+    }
+
+    /** Otherwise the close deadlocks if the eviction thread waits for that lock. */
+    @Test
+    void cacheEvictionEndsBeforeTheCloseTakesTheWriteLock(@TempDir Path folder) throws Exception {
+        List<ClusterMember> alone = InProcessRaftMember.threeOnFreePorts().subList(0, 1);
+        try (InProcessRaftMember member = new InProcessRaftMember(alone, "a", folder)) {
+            awaitTrue(() -> member.term > 0);
+            Field stateMachine = RaftNode.class.getDeclaredField("stateMachine");
+            stateMachine.setAccessible(true);
+            RaftServer.Division division = ((RaftStateMachine) stateMachine.get(member.consensus)).division();
+            Thread eviction = Thread.getAllStackTraces().keySet().stream()
+                    .filter(each -> each.getName().startsWith(division.getMemberId() + "-cacheEviction"))
+                    .findAny()
+                    .orElseThrow();
+            FutureTask<Boolean> close = new FutureTask<>(() -> {
+                member.consensus.close();
+                return true;
+            });
+
+            try (var _ = ((RaftLogBase) division.getRaftLog()).readLock()) {
+                Thread.ofPlatform().start(close);
+                assertThat(eviction.join(Duration.ofSeconds(10))).isTrue();
+            } finally {
+                close.get();
+            }
+        }
     }
 
     private static void start(int port, TestNode node, ReplicatedLog log) throws IOException {
