@@ -1,6 +1,7 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.FileStore;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
@@ -13,11 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,7 @@ final class RaftLogSegment {
     /** That of CRC32C, with the bits in the order in which it takes them. */
     private static final int POLYNOMIAL = 0x82f63b78;
 
+    private static final long NO_TERM = -1;
     private static final int DEPTH = 3;
     private static final int HEADER_BYTES = 8;
     private static final int LENGTH_BYTES_MAX = 3;
@@ -52,6 +56,42 @@ final class RaftLogSegment {
     private RaftLogSegment(Path path) throws IOException {
         this.path = path;
         this.bytes = Files.readAllBytes(path);
+    }
+
+    /**
+     * Like {@link #repair(Path, long)}, and deletes a log that conflicts with the applied entry of a full sync. Ratis does not
+     * compare their terms, and as a leader would replicate the uncommitted entries. The term and the vote stay.
+     */
+    static long repair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
+        long last = repair(folder, applied == null ? -1 : applied.index());
+        if (applied == null || applied.equals(AppliedIndex.BOOTSTRAP)) {
+            return last;
+        }
+        long index = applied.index();
+        long term = termAt(folder, index);
+        if (term == NO_TERM || term == applied.term()) {
+            return last;
+        }
+        // An earlier version kept the conflict, and can have acknowledged entries after it. Each term begins a file.
+        long nextTerm = termAt(folder, index + 1);
+        boolean keepsLater = nextTerm >= applied.term() && nextTerm != term;
+        List<Path> kept = keepsLater ? after(folder, index) : List.of();
+        Path conflicting = after(folder, index - 1).getFirst();
+        if (kept.contains(conflicting)) {
+            return last;
+        }
+        LOG.info("{} has uncommitted entries of term {}, which a full sync has replaced", conflicting, term);
+        for (Path each : after(folder, -1)) {
+            if (!each.equals(conflicting) && !kept.contains(each)) {
+                Files.delete(each);
+            }
+        }
+        // The conflict goes last, so that the start after a crash finds it again.
+        Path directory = Objects.requireNonNull(conflicting.getParent());
+        files.syncDirectory(directory);
+        Files.delete(conflicting);
+        files.syncDirectory(directory);
+        return keepsLater ? last : index;
     }
 
     /**
@@ -80,6 +120,20 @@ final class RaftLogSegment {
             }
         }
         return last;
+    }
+
+    /** The term of an entry; {@link #NO_TERM} if the files lack it. */
+    private static long termAt(Path folder, long index) throws IOException {
+        AtomicLong term = new AtomicLong(NO_TERM);
+        List<Path> files = after(folder, index - 1);
+        if (!files.isEmpty()) {
+            read(files.getFirst(), entry -> {
+                if (entry.getIndex() == index) {
+                    term.set(entry.getTerm());
+                }
+            });
+        }
+        return term.get();
     }
 
     /** The files that can have entries after an index, in order. */

@@ -130,8 +130,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         long last = -1;
         if (id != null) {
             group.setClusterId(id);
-            last = RaftLogSegment.repair(
-                    directory.resolve(AppliedIndex.RAFT_DIRECTORY), appliedIndex == null ? -1 : appliedIndex.index());
+            last = RaftLogSegment.repair(data.files(), directory.resolve(AppliedIndex.RAFT_DIRECTORY), appliedIndex);
         }
         if (id != null || alone) {
             // The list of the configuration would let a server vote that has not been added yet.

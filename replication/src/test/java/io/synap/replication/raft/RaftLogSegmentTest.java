@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Ratis writes and reads the files; the test changes them as a process that ends, or a disk, would. */
@@ -180,5 +184,72 @@ final class RaftLogSegmentTest {
         assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
         assertThat(Files.getLastModifiedTime(file).toMillis()).isPositive();
         assertThat(Files.readAllBytes(file)).isEqualTo(before);
+    }
+
+    /** Writes the entries 0 to 8, three for each term and file. */
+    private void writeTerms(long... terms) throws IOException {
+        Files.delete(file);
+        List<String> names = List.of("log_0-2", "log_3-5", "log_inprogress_6");
+        for (int i = 0; i < names.size(); i++) {
+            Path segment = file.resolveSibling(names.get(i));
+            try (SegmentedRaftLogOutputStream out = new SegmentedRaftLogOutputStream(
+                    segment.toFile(), false, 4_096, 4_096, ByteBuffer.allocateDirect(4_096))) {
+                for (int index = i * ENTRIES; index < (i + 1) * ENTRIES; index++) {
+                    out.write(LogEntryProto.newBuilder()
+                            .setTerm(terms[i])
+                            .setIndex(index)
+                            .build());
+                }
+            }
+        }
+    }
+
+    private long repairAt(FileStore files, long term, long index) throws IOException {
+        return RaftLogSegment.repair(files, folder, new AppliedIndex(term, index, 0, 0, null));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"6, 3", "6, 5", "6, 7", "6, 8", "2, 4", "4, 4"})
+    void aLogThatConflictsWithAFullSyncIsDeleted(long term, long index) throws IOException {
+        writeTerms(1, 3, 5);
+        Path vote = Files.createFile(file.resolveSibling("raft-meta"));
+
+        assertThat(repairAt(new DiskFileStore(), term, index)).isEqualTo(index);
+
+        assertThat(RaftLogSegment.after(folder, -1)).isEmpty();
+        assertThat(vote).exists();
+    }
+
+    /** The first case is the bootstrap index, which has no term. */
+    @ParameterizedTest
+    @CsvSource({"0, 0", "1, 2", "3, 3", "3, 5", "5, 8"})
+    void aLogWithTheAppliedEntryIsKept(long term, long index) throws IOException {
+        writeTerms(1, 3, 5);
+        assertThat(repairAt(new DiskFileStore(), term, index)).isEqualTo(8);
+        assertThat(RaftLogSegment.after(folder, -1)).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {2, 4, 5})
+    void entriesThatAnEarlierVersionAppendedAfterAConflictAreKept(long term) throws IOException {
+        writeTerms(1, 3, 5);
+        for (int start = 0; start < 2; start++) {
+            assertThat(repairAt(new DiskFileStore(), term, 5)).isEqualTo(8);
+            assertThat(RaftLogSegment.firstIndex(folder)).isEqualTo(6);
+        }
+    }
+
+    @Test
+    void anInterruptedDeletionIsRepeated() throws IOException {
+        writeTerms(1, 3, 5);
+        FileStore failing = (FileStore)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, _, _) -> {
+                    throw new IOException("the sync has failed");
+                });
+        assertThatThrownBy(() -> repairAt(failing, 6, 4)).hasMessage("the sync has failed");
+        assertThat(RaftLogSegment.after(folder, -1)).containsExactly(file.resolveSibling("log_3-5"));
+
+        assertThat(repairAt(new DiskFileStore(), 6, 4)).isEqualTo(4);
+        assertThat(RaftLogSegment.after(folder, -1)).isEmpty();
     }
 }
