@@ -72,6 +72,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private final AtomicLong calls = new AtomicLong();
     private final MembershipMonitor monitor;
     private final EarlyElection election;
+    private final RaftTermGuard guard;
     private @Nullable ClusterJoiner joiner;
 
     private RaftNode(
@@ -80,13 +81,15 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             RaftStateMachine stateMachine,
             RaftServer server,
             MembershipMonitor monitor,
-            EarlyElection election) {
+            EarlyElection election,
+            RaftTermGuard guard) {
         this.stateMachine = stateMachine;
         this.log = log;
         this.group = group;
         this.server = server;
         this.monitor = monitor;
         this.election = election;
+        this.guard = guard;
     }
 
     /**
@@ -141,7 +144,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
         rpcHandler.attach(monitor, election);
         guard.setListeners(election, monitor);
-        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor, election);
+        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor, election, guard);
         started.startServer(id, last, initial, self, roleListener);
         monitor.start(id != null || alone);
         if (initial == State.RECOVERING) {
@@ -165,6 +168,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             }
         } catch (IOException | RuntimeException failed) {
             server.close();
+            guard.onServerClosed();
             throw failed;
         }
         group.pool().open();
@@ -464,6 +468,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         election.close();
         monitor.close();
         server.close();
+        guard.onServerClosed();
         group.pool().close();
         LOG.debug("left the cluster");
     }

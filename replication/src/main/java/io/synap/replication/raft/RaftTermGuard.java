@@ -69,6 +69,9 @@ final class RaftTermGuard {
     /** Completes when all appends so far are on disk or have failed. Guarded by the lock. */
     private CompletableFuture<?> appended = CompletableFuture.completedFuture(true);
 
+    /** Fails when the server has closed, and never completes otherwise. */
+    private final CompletableFuture<AppendEntriesReplyProto> closed = new CompletableFuture<>();
+
     /** The term at the start of the running RPC, if that RPC can wait for an election thread. */
     private volatile long rpcTerm = NO_TERM;
 
@@ -83,6 +86,11 @@ final class RaftTermGuard {
     /** Called before the Raft server starts. */
     void setListeners(Listener... all) {
         listeners = List.of(all);
+    }
+
+    /** Fails a waiting append. Ratis never completes one that was still queued when its log closed. */
+    void onServerClosed() {
+        closed.completeExceptionally(new IOException("the server has stopped"));
     }
 
     /** The server as the transport must call it. */
@@ -140,7 +148,8 @@ final class RaftTermGuard {
             return CompletableFuture.completedFuture(endingCandidacy(
                     member,
                     term,
-                    () -> IOUtils.getFromFuture(appendInOrder(server, request), () -> "an append"),
+                    () -> IOUtils.getFromFuture(
+                            appendInOrder(server, request).applyToEither(closed, reply -> reply), () -> "an append"),
                     reply -> reply.getResult() != AppendResult.NOT_LEADER));
         });
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -96,5 +97,16 @@ final class RaftTermGuardTest {
         assertThat(restart).isDone();
         assertThatThrownBy(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)))
                 .hasMessage("this member restarts");
+    }
+
+    @Test
+    void aWaitingAppendFailsWhenTheServerHasClosed() {
+        Future<?> append = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
+                .get());
+
+        guard.onServerClosed();
+
+        assertThatThrownBy(() -> append.get(10, TimeUnit.SECONDS)).hasMessageContaining("has stopped");
+        assertThat(restart).isNotDone();
     }
 }
