@@ -41,8 +41,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Set by the JaCoCo agent in the profile coverage; declared so that @{argLine} always resolves. -->
     <argLine/>
-    <!-- The highest JIT tier of javac and of the tests. Their JVMs end before C2 pays: it would double their CPU time. -->
-    <compiler.optimization>1</compiler.optimization>
+    <!-- The highest JIT tier of the tests. Their JVMs end before C2 pays, as does javac: it would double their CPU time. -->
     <test.optimization>1</test.optimization>
     <!-- The server runs with this collector too. A small young generation and huge pages save page faults. -->
     <test.options>-Xmx512m -Xmn64m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:TieredStopAtLevel=${test.optimization} -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.options>
@@ -611,6 +610,13 @@
                 <outputDirectory>${project.build.directory}/lib</outputDirectory>
               </configuration>
             </execution>
+            <!-- dependency:build-classpath@analysis, for .ci/analyze. -->
+            <execution>
+              <id>analysis</id>
+              <configuration>
+                <outputFile>${project.build.directory}/class-path.txt</outputFile>
+              </configuration>
+            </execution>
           </executions>
         </plugin>
         <plugin>
@@ -687,7 +693,7 @@
         <configuration>
           <parameters>true</parameters>
           <compilerArgs>
-            <arg>-J-XX:TieredStopAtLevel=${compiler.optimization}</arg>
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <!-- By default javac starts with a heap of 8 MB, and C1 with a small code cache. Both cause full collections. -->
             <arg>-J-Xms512m</arg>
@@ -704,7 +710,7 @@
   </build>
 
   <profiles>
-    <!-- Adds the formatter, the compiler's warnings, Error Prone, NullAway, and the tests with the tag ci. -->
+    <!-- Adds the formatter and the tests with the tag ci. -->
     <profile>
       <id>ci</id>
       <activation>
@@ -718,74 +724,6 @@
       <properties>
         <excludedGroups>nightly</excludedGroups>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-clean-plugin</artifactId>
-            <executions>
-              <!-- The analysers see only what is compiled, so classes of a build without them must go. -->
-              <execution>
-                <id>classes</id>
-                <phase>initialize</phase>
-                <goals>
-                  <goal>clean</goal>
-                </goals>
-                <configuration>
-                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
-                  <filesets>
-                    <fileset>
-                      <directory>${project.build.outputDirectory}</directory>
-                    </fileset>
-                    <fileset>
-                      <directory>${project.build.testOutputDirectory}</directory>
-                    </fileset>
-                  </filesets>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <fork>true</fork>
-              <showWarnings>true</showWarnings>
-              <compilerArgs combine.children="append">
-                <!-- Without path: the manifest of cron-utils names a jar that it does not bring. -->
-                <arg>-Xlint:all,-processing,-classfile,-serial,-restricted,-path</arg>
-                <arg>-Werror</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.synap -XepOpt:NullAway:JSpecifyMode=true -Xep:MissingSummary:OFF -Xep:StringConcatToTextBlock:OFF</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-              </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${version.errorprone}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${version.nullaway}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- bench/micro/run: measurements of single components, which use the fixtures of the tests. CI compiles them. -->
     <profile>

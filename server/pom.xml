@@ -309,18 +309,6 @@
 
   <profiles>
     <profile>
-      <id>ci</id>
-      <activation>
-        <property>
-          <name>env.CI_PROFILE</name>
-        </property>
-      </activation>
-      <properties>
-        <!-- With the analysers, the compiler runs for minutes here. -->
-        <compiler.optimization>4</compiler.optimization>
-      </properties>
-    </profile>
-    <profile>
       <id>micro</id>
       <activation>
         <property>
