@@ -117,7 +117,7 @@ public final class MemberFullSync implements AutoCloseable {
                 if (node.role() != ReplicationRole.REPLICA) {
                     continue;
                 }
-                if (wanted == null) {
+                if (wanted == null || (view == null && isNeededForElection())) {
                     wanted = view == null ? fetchMemberStatus() : view.memberStatus();
                 }
                 if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
@@ -162,6 +162,15 @@ public final class MemberFullSync implements AutoCloseable {
             }
         }
         return true;
+    }
+
+    /**
+     * Only the lost leader may have applied the target, and the others may need this vote to apply more. An earlier target is safe, because
+     * the Raft log keeps what this voter has acknowledged.
+     */
+    private boolean isNeededForElection() throws IOException {
+        ClusterStatus status = RaftNode.hasRaftLog(source(), group.id()) ? status() : null;
+        return status != null && status.leader().isEmpty();
     }
 
     /** Whether subscribers wait for events that the source does not send. */
