@@ -145,6 +145,8 @@ final class MigrationSource {
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();
+                // A poll can have removed the copy, and a restored target must not serve an empty image.
+                ensureMovable(first);
                 load(MigrationTarget.THEN_SERVE);
             } else {
                 files.copyInRounds();

@@ -133,7 +133,9 @@ final class ShardGroupPoller {
             return;
         }
         // Without a take-over in between, the other group has a later state of this copy, even of a superseded one.
-        if (own.state() != State.SERVED || own.moves() >= moves || MigrationTarget.isAfterTakeOver(moves, own)) {
+        // A leaving copy counts its own move, so only a further move removes it here.
+        boolean hasCopy = own.state() == State.SERVED || own.state() == State.LEAVING;
+        if (!hasCopy || own.moves() >= moves || MigrationTarget.isAfterTakeOver(moves, own)) {
             return;
         }
         writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));

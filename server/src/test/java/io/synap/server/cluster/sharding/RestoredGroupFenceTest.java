@@ -266,8 +266,28 @@ class RestoredGroupFenceTest {
         assertThat(groups.call(3, "GET", "{left}key")).isEqualTo("old");
     }
 
-    /** Backs group 1 up in a cutover to group 2, moves the shard on through some groups, and restores group 1. */
+    /** As below feature level 7, the source cannot end the cutover itself. */
+    @Test
+    void pollEndsACutoverOfAShardThatAThirdGroupHas() throws Exception {
+        addThirdGroup();
+        backUpCutover(3);
+        groups.stop(2);
+
+        startRestored(true);
+
+        Shard copy = groups.node(1).engine().shard(ShardGroupCluster.shardOf("left"));
+        Eventually.until(() -> copy.placement().equals(new ShardPlacement(State.AWAY, 3, 2)));
+        assertThat(groups.call(3, "GET", "{left}key")).isEqualTo("old");
+    }
+
     private Shard restoreCutover(int... route) throws Exception {
+        backUpCutover(route);
+        startRestored(true);
+        return groups.node(1).engine().shard(ShardGroupCluster.shardOf("left"));
+    }
+
+    /** Backs group 1 up in a cutover to group 2, moves the shard on through some groups, and unpacks the backup. */
+    private void backUpCutover(int... route) throws Exception {
         int shard = ShardGroupCluster.shardOf("left");
         groups.stop(2);
         new ShardMigrationCommitter(groups.node(1))
@@ -285,8 +305,6 @@ class RestoredGroupFenceTest {
             groups.move("{left}", group);
         }
         restoreFolder("cutover", "restored");
-        startRestored(true);
-        return groups.node(1).engine().shard(shard);
     }
 
     private void assertKeptForATakeOver(Shard copy) {
