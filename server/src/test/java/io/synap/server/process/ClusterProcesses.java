@@ -418,13 +418,33 @@ public final class ClusterProcesses implements AutoCloseable {
                 .mapToLong(name -> Long.parseLong(name.replaceAll("^\\D+|-.*", "")));
     }
 
+    /** Waits until each member has a value. Fails at once if any member has exited. */
     void awaitOnAll(String key, String value) {
         for (int i = 0; i < COUNT; i++) {
             int member = i;
             try {
-                Eventually.untilAskingRarely(() -> value.equals(callItself(member, "GET", key)));
+                Eventually.untilAskingRarely(() -> {
+                    ensureAllRun();
+                    return value.equals(callItself(member, "GET", key));
+                });
             } catch (AssertionError timeout) {
-                throw new AssertionError("n" + member + " answers " + callItself(member, "GET", key) + logs(), timeout);
+                String answer = "n" + member + " answers " + callItself(member, "GET", key);
+                throw new AssertionError(answer + logs() + threadDumps(), timeout);
+            }
+        }
+    }
+
+    private String threadDumps() {
+        return IntStream.range(0, COUNT)
+                .mapToObj(i -> "\nthreads of n" + i + ":\n" + get(i).threadDump())
+                .collect(Collectors.joining());
+    }
+
+    private void ensureAllRun() {
+        for (int i = 0; i < COUNT; i++) {
+            Process process = get(i).process();
+            if (!process.isAlive()) {
+                throw new IllegalStateException("n" + i + " has exited with code " + process.exitValue() + logs());
             }
         }
     }

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready .*http=\\S+:(\\d+).*resp=\\S+:(\\d+).*");
     private static final long START_SECONDS_MAX = 120;
+    private static final long DUMP_SECONDS_MAX = 15;
 
     /** They save collections and page faults at the start. Single servers lack them, because tests measure their resident memory. */
     private static final List<String> MEMBER_OPTIONS = List.of(
@@ -194,6 +195,31 @@ public final class ServerProcess implements AutoCloseable {
             return Files.readString(log, StandardCharsets.UTF_8);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** The output of {@code jcmd Thread.print}, or why there is none. */
+    String threadDump() {
+        if (!process.isAlive()) {
+            return "the process has exited";
+        }
+        Path dump = log.resolveSibling(log.getFileName() + ".threads");
+        Path program = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+        try {
+            Process jcmd = new ProcessBuilder(program.toString(), Long.toString(pid()), "Thread.print")
+                    .redirectErrorStream(true)
+                    .redirectOutput(dump.toFile())
+                    .start();
+            try {
+                return jcmd.waitFor(DUMP_SECONDS_MAX, TimeUnit.SECONDS) ? Files.readString(dump) : "jcmd has timed out";
+            } finally {
+                jcmd.destroyForcibly();
+            }
+        } catch (IOException failed) {
+            return failed.toString();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            return interrupted.toString();
         }
     }
 
