@@ -70,7 +70,7 @@ public final class KeyDumpRestorer {
 
     /**
      * @param expiresAt in the node's time; 0 for never
-     * @throws SynapException if the payload is invalid or too large, or if there is no memory for the key
+     * @throws SynapException if the payload is invalid or too large, if there is no memory for the key, or no permission for a room
      */
     public void prepare(NativeRange name, NativeRange payload, long expiresAt) {
         key.set(name.toArray());
@@ -101,6 +101,9 @@ public final class KeyDumpRestorer {
         if (room == null) {
             access.batches().admit(batch);
         } else {
+            // Before the admission, which can evict keys.
+            access.rooms().require(Permission.CONFIGURE, access.database(), key.toArray());
+            access.rooms().require(Permission.WRITE, access.database(), key.toArray());
             // At least 1, because the size is an estimate: above the limit, no replacement may add to the excess.
             long growth = room.estimatedBytes() - access.rooms().usedBytes(key.address(), key.length());
             access.batches().admit(batch, Math.max(1, growth));
@@ -212,9 +215,6 @@ public final class KeyDumpRestorer {
             replaced = access.shard(HashSlots.shardOf(key.address(), key.length()))
                     .streams()
                     .find(key.address(), key.length());
-            byte[] name = key.toArray();
-            access.rooms().require(Permission.CONFIGURE, access.database(), name);
-            access.rooms().require(Permission.WRITE, access.database(), name);
             room.ensureWithinLimits(engine, replaced);
             if (replaced != null) {
                 access.ensureServing();
