@@ -64,14 +64,11 @@ final class RaftLogSegment {
      */
     static long repair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
         long last = repair(folder, applied == null ? -1 : applied.index());
-        if (applied == null || applied.equals(AppliedIndex.BOOTSTRAP)) {
+        if (applied == null || !conflicts(folder, applied)) {
             return last;
         }
         long index = applied.index();
         long term = termAt(folder, index);
-        if (term == NO_TERM || term == applied.term()) {
-            return last;
-        }
         // An earlier version kept the conflict, and can have acknowledged entries after it. Each term begins a file.
         long nextTerm = termAt(folder, index + 1);
         boolean keepsLater = nextTerm >= applied.term() && nextTerm != term;
@@ -120,6 +117,16 @@ final class RaftLogSegment {
             }
         }
         return last;
+    }
+
+    /** Whether the log has the entries after an applied one, and a start at that entry would keep them. */
+    static boolean continues(Path folder, AppliedIndex applied) throws IOException {
+        return firstIndex(folder) <= applied.index() + 1 && !conflicts(folder, applied);
+    }
+
+    private static boolean conflicts(Path folder, AppliedIndex applied) throws IOException {
+        long term = applied.equals(AppliedIndex.BOOTSTRAP) ? NO_TERM : termAt(folder, applied.index());
+        return term != NO_TERM && term != applied.term();
     }
 
     /** The term of an entry; {@link #NO_TERM} if the files lack it. */

@@ -345,12 +345,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /** Whether the data or the Raft log of a directory has each entry after this index that the directory has applied. */
-    public static boolean canResumeAt(ReplicationStorage data, String clusterId, long index) throws IOException {
+    public static boolean canResumeAt(ReplicationStorage data, String clusterId, AppliedIndex target) throws IOException {
         AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
         return own == null
-                || own.index() <= index
-                || hasAppliedAfter(data, clusterId, index)
-                || RaftLogSegment.firstIndex(data.directory().resolve(AppliedIndex.RAFT_DIRECTORY)) <= index + 1;
+                || own.index() <= target.index()
+                || hasAppliedAfter(data, clusterId, target.index())
+                || RaftLogSegment.continues(data.directory().resolve(AppliedIndex.RAFT_DIRECTORY), target);
     }
 
     /** The voters that a directory has last applied. */

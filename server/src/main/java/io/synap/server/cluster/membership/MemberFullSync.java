@@ -117,10 +117,12 @@ public final class MemberFullSync implements AutoCloseable {
                 if (node.role() != ReplicationRole.REPLICA) {
                     continue;
                 }
-                if (wanted == null || (view == null && isNeededForElection())) {
-                    wanted = view == null ? fetchMemberStatus() : view.memberStatus();
+                if (view == null && isNeededForElection()) {
+                    wanted = fetchMemberStatus(true);
+                } else if (wanted == null) {
+                    wanted = view == null ? fetchMemberStatus(false) : view.memberStatus();
                 }
-                if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
+                if (wanted != null && hasDataOf(wanted)) {
                     ClusterStatus status = view == null ? status() : view.status();
                     AppliedIndex index = Objects.requireNonNull(wanted.appliedIndex());
                     if (status != null
@@ -189,6 +191,10 @@ public final class MemberFullSync implements AutoCloseable {
         return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
     }
 
+    private boolean hasDataOf(MemberStatus member) {
+        return member.sequences().isWithin(source().sequences());
+    }
+
     private boolean isStreamingFromMember() {
         return isSourceMember && replication.isStreaming();
     }
@@ -224,7 +230,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     /** A diverged voter has discarded its data, and without a leader its source can have less. */
     private boolean canResumeAt(AppliedIndex index) throws IOException {
-        boolean resumes = RaftNode.canResumeAt(source(), group.id(), index.index());
+        boolean resumes = RaftNode.canResumeAt(source(), group.id(), index);
         if (!resumes && !hasLoggedMissingEntries) {
             LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
             hasLoggedMissingEntries = true;
@@ -281,21 +287,31 @@ public final class MemberFullSync implements AutoCloseable {
         isSourceMember = true;
     }
 
-    /** The status of any other member; null if none with an applied index responds. */
-    private @Nullable MemberStatus fetchMemberStatus() {
+    /**
+     * The status of any other member; null if none with an applied index responds.
+     *
+     * @param reachedOnly skips members at whose index this server cannot resume yet; without a leader, its source applies nothing more
+     */
+    private @Nullable MemberStatus fetchMemberStatus(boolean reachedOnly) throws IOException {
         for (ClusterMember other : group.others(self)) {
-            try {
-                if (group.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    MemberStatus response = group.fetchStatus(other.name());
-                    if (response.appliedIndex() != null) {
-                        return response;
-                    }
-                }
-            } catch (IOException | RuntimeException unreachable) {
-                LOG.debug("{} does not answer", other.name(), unreachable);
+            if (statusOf(other) instanceof MemberStatus status
+                    && status.appliedIndex() instanceof AppliedIndex index
+                    && (!reachedOnly || (hasDataOf(status) && canResumeAt(index)))) {
+                return status;
             }
         }
         return null;
+    }
+
+    private @Nullable MemberStatus statusOf(ClusterMember member) {
+        try {
+            return group.discover(member) == RaftGroupClient.BootstrapStage.EXISTS
+                    ? group.fetchStatus(member.name())
+                    : null;
+        } catch (IOException | RuntimeException unreachable) {
+            LOG.debug("{} does not answer", member.name(), unreachable);
+            return null;
+        }
     }
 
     private @Nullable ClusterStatus status() {
