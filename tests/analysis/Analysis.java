@@ -82,7 +82,8 @@ final class Analysis {
                 module.resolve("target/test-classes").toString(),
                 Files.readString(module.resolve(CLASS_PATH)));
         List<String> arguments = new ArrayList<>(OPTIONS);
-        arguments.addAll(List.of("-cp", classPath, "-d", module.resolve("target/analysis").toString()));
+        arguments.addAll(List.of(
+                "-cp", classPath, "-d", module.resolve("target/analysis").toString()));
         // Error Prone suggests only what the module's Java version has.
         Matcher release = RELEASE.matcher(Files.readString(module.resolve("pom.xml")));
         if (sourceSet.equals("main") && release.find()) {

@@ -345,7 +345,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /** Whether the data or the Raft log of a directory has each entry after this index that the directory has applied. */
-    public static boolean canResumeAt(ReplicationStorage data, String clusterId, AppliedIndex target) throws IOException {
+    public static boolean canResumeAt(ReplicationStorage data, String clusterId, AppliedIndex target)
+            throws IOException {
         AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
         return own == null
                 || own.index() <= target.index()

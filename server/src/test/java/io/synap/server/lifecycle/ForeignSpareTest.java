@@ -244,7 +244,8 @@ final class ForeignSpareTest {
             write(leading, 1, "early");
             ShardSequenceVector written = leading.server().storage().node().sequences();
             Eventually.until(() -> Stream.of(first, second, third)
-                    .allMatch(each -> written.isWithin(each.server().storage().node().sequences())));
+                    .allMatch(each ->
+                            written.isWithin(each.server().storage().node().sequences())));
         }
         copy(folder.resolve("b"), folder.resolve("lagging"));
         int port = TestPorts.free();
