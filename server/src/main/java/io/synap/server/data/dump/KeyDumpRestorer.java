@@ -102,12 +102,17 @@ public final class KeyDumpRestorer {
             access.batches().admit(batch);
         } else {
             // Before the admission, which can evict keys.
-            access.rooms().require(Permission.CONFIGURE, access.database(), key.toArray());
-            access.rooms().require(Permission.WRITE, access.database(), key.toArray());
+            requireRoomPermissions();
             // At least 1, because the size is an estimate: above the limit, no replacement may add to the excess.
             long growth = room.estimatedBytes() - access.rooms().usedBytes(key.address(), key.length());
             access.batches().admit(batch, Math.max(1, growth));
         }
+    }
+
+    private void requireRoomPermissions() {
+        byte[] name = key.toArray();
+        access.rooms().require(Permission.CONFIGURE, access.database(), name);
+        access.rooms().require(Permission.WRITE, access.database(), name);
     }
 
     /** Returns false if the payload has something that is not supported, such as a part above the limit. */
@@ -215,6 +220,8 @@ public final class KeyDumpRestorer {
             replaced = access.shard(HashSlots.shardOf(key.address(), key.length()))
                     .streams()
                     .find(key.address(), key.length());
+            // Again under the lock, because a topic can have taken the name meanwhile.
+            requireRoomPermissions();
             room.ensureWithinLimits(engine, replaced);
             if (replaced != null) {
                 access.ensureServing();

@@ -6,10 +6,13 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.server.core.account.AccountFixture;
+import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.transport.resp.RawRespConnection;
+import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -107,6 +110,25 @@ final class StreamRestoreMemoryTest {
         assertThat(redis.call("RESTORE", "room", "0", dump(500, 20, 1, 500))).isEqualTo(OK);
 
         assertThat(budget().freeBytes()).isNotNegative();
+    }
+
+    @Test
+    void noKeyIsEvictedForAStreamThatTheUserMayNotWrite() throws IOException {
+        try (AccountFixture accounts = AccountFixture.withAdministrator();
+                RespTestServer guarded = RespTestServer.with(new AccessControl(accounts.accounts, List.of()));
+                RawRespConnection user = new RawRespConnection(guarded.port())) {
+            String key = accounts.key(List.of(AccountFixture.grant("kv:*", "*")), 0);
+            assertThat(user.call("AUTH", key)).isEqualTo(OK);
+            assertThat(user.call("SETRANGE", "ballast", "16000000", "x")).isEqualTo(":16000001\r\n");
+            DataMemoryBudget budget = guarded.node().budget();
+            budget.change(budget.usedBytes() + 200_000, EvictionPolicy.ALLKEYS_RANDOM);
+
+            assertThat(user.call("RESTORE", "room", "0", dump(500, 20, 1, 500)))
+                    .startsWith("-NOPERM")
+                    .contains("stream");
+
+            assertThat(user.call("EXISTS", "ballast")).isEqualTo(":1\r\n");
+        }
     }
 
     @Test

@@ -142,7 +142,7 @@ public final class RespTestServer implements AutoCloseable {
                 0, engine -> null, settings -> settings, time, DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
     }
 
-    static RespTestServer with(AccessControl control) {
+    public static RespTestServer with(AccessControl control) {
         return new RespTestServer(
                 0,
                 engine -> null,
