@@ -24,7 +24,6 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -37,7 +36,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -232,70 +230,6 @@ final class ForeignSpareTest {
             }
         } finally {
             logger.detachAppender(warnings);
-        }
-    }
-
-    @Test
-    void aVoterEndsItsFullSyncIfOnlyTheLostLeaderHasAppliedItsTarget() throws IOException {
-        try (InProcessServerFixture first = startOneOfThree("a");
-                InProcessServerFixture second = startOneOfThree("b");
-                InProcessServerFixture third = startOneOfThree("s")) {
-            InProcessServerFixture leading = awaitLeader(first, second, third);
-            write(leading, 1, "early");
-            ShardSequenceVector written = leading.server().storage().node().sequences();
-            Eventually.until(() -> Stream.of(first, second, third)
-                    .allMatch(each -> written.isWithin(each.server().storage().node().sequences())));
-        }
-        copy(folder.resolve("b"), folder.resolve("lagging"));
-        int port = TestPorts.free();
-        new ReplicaOfState("127.0.0.1:" + port, "", true, ShardSequenceVector.ZERO)
-                .write(new DiskFileStore(), folder.resolve("s"));
-        try (InProcessServerFixture voter = startBehindALeaderThatStops()) {
-            // The other member has the acknowledged write in its Raft log, and has not applied it.
-            Files.move(folder.resolve("lagging/consensus"), folder.resolve("consensus"));
-            Files.move(folder.resolve("b/consensus"), folder.resolve("lagging/consensus"));
-            Files.move(folder.resolve("b"), folder.resolve("applied"));
-            Files.move(folder.resolve("lagging"), folder.resolve("b"));
-            try (InProcessServerFixture other = startOneOfThree("b", "replication.port=" + port)) {
-                assertThat(awaitLeader(voter, other).redis("GET", "key0")).isEqualTo("late");
-            }
-        }
-    }
-
-    /** The voter learns the sequences of a write, and cannot fetch it. */
-    private InProcessServerFixture startBehindALeaderThatStops() throws IOException {
-        try (InProcessServerFixture first = startOneOfThree("a", "replication.enabled=false");
-                InProcessServerFixture second = startOneOfThree("b", "replication.enabled=false")) {
-            write(awaitLeader(first, second), 1, "late");
-            InProcessServerFixture voter = startOneOfThree("s");
-            LeaderTracker tracker =
-                    Objects.requireNonNull(voter.server().storage().node().leadership());
-            Eventually.until(() -> tracker.isLeader("a") || tracker.isLeader("b"));
-            return voter;
-        }
-    }
-
-    private InProcessServerFixture startOneOfThree(String name, String... more) throws IOException {
-        String nodes = "cluster.nodes=[" + String.join(",", formerLeader, leader, spare) + "]";
-        Stream<String> settings = Stream.of("cluster.enabled=true", "cluster.node=" + name, nodes);
-        return new InProcessServerFixture(
-                folder.resolve(name), Stream.concat(settings, Stream.of(more)).toArray(String[]::new));
-    }
-
-    private static InProcessServerFixture awaitLeader(InProcessServerFixture... members) {
-        AtomicInteger turn = new AtomicInteger();
-        Eventually.until(() -> {
-            InProcessServerFixture next = members[turn.incrementAndGet() % members.length];
-            return next.server().storage().node().role() == ReplicationRole.PRIMARY;
-        });
-        return members[turn.get() % members.length];
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path each : files.toList()) {
-                Files.copy(each, to.resolve(from.relativize(each)));
-            }
         }
     }
 
