@@ -2,6 +2,8 @@ package io.synap.replication.raft;
 
 import java.io.File;
 import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
@@ -26,6 +28,13 @@ import org.jspecify.annotations.Nullable;
  * times the CPU of the client itself. Thread-safe.
  */
 final class RaftClientFactory {
+    /** The transport of Ratis logs by itself. Kept here, because unused loggers lose their level. */
+    private static final Logger TRANSPORT = Logger.getLogger("org.apache.ratis.thirdparty");
+
+    static {
+        TRANSPORT.setLevel(Level.SEVERE);
+    }
+
     private final RaftGroupClient.@Nullable Tls tls;
 
     // Guarded by this.

@@ -49,14 +49,6 @@ import org.slf4j.LoggerFactory;
 /** This server's Raft node. Thread-safe. Ratis provides the Raft log, leader election and the transport. */
 public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
-    /** The transport of Ratis logs by itself. Kept here, because unused loggers lose their level. */
-    private static final java.util.logging.Logger TRANSPORT =
-            java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty");
-
-    static {
-        TRANSPORT.setLevel(java.util.logging.Level.SEVERE);
-    }
-
     private static final String CURRENT = "current";
 
     /** Where Ratis keeps the last configuration entry. */

@@ -143,6 +143,9 @@ class DeployedClusterTest {
         Eventually.untilAskingRarely(() -> body(0, "cluster").contains(hosts.get(COUNT) + ":15700"));
         Eventually.until(() -> probe(container, "readinessProbe", COUNT) == 200);
         Eventually.until(() -> answer(COUNT, HttpRequest.newBuilder()) == 200);
+        assertThat(Files.readAllLines(folder.resolve(COUNT + ".log")))
+                .as("a node that discovers its group writes no gRPC lines between its JSON lines")
+                .noneMatch(line -> line.startsWith("INFO: "));
     }
 
     /** Lists the first three pods, and forbids all that the Role does not grant. Returns the variables that lead to it. */
