@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -25,6 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LocalClusterTest {
     private static final int KEYS = 100;
+
+    /** The first request loads classes on three members, while all six warm up. */
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
 
     @TempDir
     Path folder;
@@ -113,7 +117,8 @@ class LocalClusterTest {
         Process added = start(0, "cluster", "local", "--data=" + folder, "--add=g2");
         await(added, "^n6 http=");
         try (SynapClient client = SynapClient.connect(address)) {
-            IntStream.range(0, KEYS).forEach(each -> client.kv().blocking().set("key" + each, "value"));
+            IntStream.range(0, KEYS)
+                    .forEach(each -> client.within(DEADLINE).kv().blocking().set("key" + each, "value"));
             Eventually.untilAskingRarely(() -> rebalanceState(client).equals("done"));
         }
         for (Process each : List.of(added, first)) {
@@ -125,13 +130,15 @@ class LocalClusterTest {
         await(second, "starting 6 members");
         try (SynapClient client = SynapClient.connect(await(second, "^n4 http=(\\S+)"))) {
             assertThat(IntStream.range(0, KEYS))
-                    .allSatisfy(each ->
-                            assertThat(client.kv().blocking().get("key" + each)).hasValue("value"));
+                    .allSatisfy(each -> assertThat(
+                                    client.within(DEADLINE).kv().blocking().get("key" + each))
+                            .hasValue("value"));
         }
     }
 
     private static String rebalanceState(SynapClient client) {
-        return client.command("cluster.rebalance_status", Arguments.none())
+        return client.within(DEADLINE)
+                .command("cluster.rebalance_status", Arguments.none())
                 .toCompletableFuture()
                 .join()
                 .get("state")
