@@ -208,6 +208,7 @@ final class CommandAccessTest {
     /** Their arguments are the subcommands that HELP lists, and up to three numbers. */
     @Test
     @Tag("nightly")
+    @Timeout(300)
     void readerChangesNothingWithTheOtherCommands() throws IOException {
         List<String> sampled = samples().stream().map(List::getFirst).toList();
         for (String name : redisCommands()
