@@ -8,6 +8,8 @@ import { Recipe } from './recipe';
 // `packaging/test outage` runs this test, and names an empty folder for it.
 const { OUTAGE_FOLDER, PORT = '15700', PATH = '', HOME = '' } = process.env;
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
+/** The variables that npm needs to reach its registry. */
+const OF_NPM = /^npm_config_(registry|cache|cafile)$|^NODE_EXTRA_CA_CERTS$|_proxy$/i;
 const CAUSE = 'The folder of the invoices was moved.';
 const SOLUTION = 'Move it back, and redrive the dead letters of the job invoice.';
 
@@ -15,7 +17,7 @@ const link = (within: Page | Locator, name: string | RegExp) => within.getByRole
 const row = (page: Page, text: string) => page.getByRole('row').filter({ hasText: text });
 
 test('the recipe leads from the archive to a shared report', { timeout: 900_000 }, async ({ page }) => {
-  const ofNpm = Object.entries(process.env).filter(([name]) => /^npm_config_(registry|cache)$|_proxy$/i.test(name));
+  const ofNpm = Object.entries(process.env).filter(([name]) => OF_NPM.test(name));
   const recipe = new Recipe(`${CHECKOUT}/docs/guides/recipes/outage.md`, OUTAGE_FOLDER!, Number(PORT), {
     ...(Object.fromEntries(ofNpm) as Record<string, string>),
     ...{ CHECKOUT, PATH, HOME, npm_config_prefer_offline: 'true' },
