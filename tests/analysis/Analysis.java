@@ -43,17 +43,23 @@ final class Analysis {
         List<Path> selected = Stream.of(arguments[0].split(" "))
                 .map(each -> root.resolve(each).normalize())
                 .toList();
-        int count = 0;
+        List<String> analysed = new ArrayList<>();
         boolean passed = true;
         for (Path module : modules(root)) {
             for (String sourceSet : List.of("main", "test")) {
                 List<String> sources = sources(module.resolve("src", sourceSet, "java"), selected);
-                count += sources.size();
+                analysed.addAll(sources);
                 passed &= sources.isEmpty() || compile(module, sourceSet, sources);
             }
         }
-        System.out.println(count + " Java sources analysed");
-        System.exit(passed && count > 0 ? 0 : 1);
+        for (Path each : selected) {
+            if (analysed.stream().noneMatch(source -> Path.of(source).startsWith(each))) {
+                System.out.println(each + " has no Java source of a built module");
+                passed = false;
+            }
+        }
+        System.out.println(analysed.size() + " Java sources analysed");
+        System.exit(passed ? 0 : 1);
     }
 
     private static List<Path> modules(Path root) throws IOException {
