@@ -294,9 +294,12 @@ public final class MemberFullSync implements AutoCloseable {
      */
     private @Nullable MemberStatus fetchMemberStatus(boolean reachedOnly) throws IOException {
         for (ClusterMember other : group.others(self)) {
-            if (statusOf(other) instanceof MemberStatus status
-                    && status.appliedIndex() instanceof AppliedIndex index
-                    && (!reachedOnly || (hasDataOf(status) && canResumeAt(index)))) {
+            MemberStatus status = statusOf(other);
+            if (status == null) {
+                continue;
+            }
+            AppliedIndex index = status.appliedIndex();
+            if (index != null && (!reachedOnly || (hasDataOf(status) && canResumeAt(index)))) {
                 return status;
             }
         }
