@@ -17,6 +17,7 @@ public final class BenchmarkSnapshotTrigger {
 
     /** Returns the seconds from BGSAVE until LASTSAVE changes, accurate to about ten milliseconds. */
     public static double take(BenchServer server) throws IOException {
+        awaitNextSecond(server);
         try (BenchRespClient client = server.connect()) {
             long before = client.number("LASTSAVE");
             long start = System.nanoTime();
@@ -31,7 +32,7 @@ public final class BenchmarkSnapshotTrigger {
         }
     }
 
-    /** LASTSAVE has a resolution of one second, so two snapshots within the same second cannot be distinguished. */
+    /** LASTSAVE has a resolution of one second. After this wait, {@link #take} starts its snapshot at once. */
     public static void awaitNextSecond(BenchServer server) throws IOException {
         try (BenchRespClient client = server.connect()) {
             long last = client.number("LASTSAVE");

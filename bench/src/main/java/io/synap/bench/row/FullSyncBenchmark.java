@@ -41,7 +41,6 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
                     primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
             // This warms up the server, and lets the disk finish writing the loaded data.
             var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
-            BenchmarkSnapshotTrigger.awaitNextSecond(primary);
             snapshot.add(source.name(), BenchmarkSnapshotTrigger.take(primary));
             for (int round = 0; round < env.rounds(); round++) {
                 try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
