@@ -37,8 +37,9 @@ class LocalClusterTest {
 
     @AfterEach
     void stop() {
-        started.forEach(each -> each.children().forEach(ProcessHandle::destroyForcibly));
+        started.addAll(started.stream().flatMap(ProcessHandle::children).toList());
         started.forEach(ProcessHandle::destroyForcibly);
+        Eventually.holds(() -> started.stream().noneMatch(LocalClusterTest::runs));
     }
 
     private Process start(int httpPort) throws IOException {

@@ -279,7 +279,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
         Process process = new ProcessBuilder("redis-server", config.toString(), "--sentinel")
                 .redirectErrorStream(true)
                 .start();
-        keep(process::destroy);
+        keep(() -> process.destroyForcibly().waitFor());
         assertThat(process.inputReader().lines().anyMatch(line -> line.contains("+slave")))
                 .isTrue();
         RawRespConnection sentinel = keep(new RawRespConnection(port));

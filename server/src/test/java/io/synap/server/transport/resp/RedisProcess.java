@@ -53,8 +53,9 @@ public final class RedisProcess implements AutoCloseable {
         return port;
     }
 
+    /** Waits for the exit, so that the caller can delete the server's folder. */
     @Override
     public void close() {
-        process.destroy();
+        process.destroyForcibly().onExit().join();
     }
 }

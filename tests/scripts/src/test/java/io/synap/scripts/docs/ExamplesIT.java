@@ -152,7 +152,7 @@ final class ExamplesIT {
         try {
             blocks.forEach(terminal::type);
         } finally {
-            redis.ifPresent(Process::destroyForcibly);
+            redis.ifPresent(process -> process.destroyForcibly().onExit().join());
         }
     }
 
