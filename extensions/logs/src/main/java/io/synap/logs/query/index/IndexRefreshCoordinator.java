@@ -15,24 +15,27 @@ final class IndexRefreshCoordinator {
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
     private long published;
+    private boolean isStale;
     private boolean isSuspect;
     private boolean closed;
 
     /**
      * Asks for a view that is current, and returns the present one after this time.
      *
-     * @param isFar whether a view lacks too much to wait for
+     * @param isFar whether a view lacks too much to wait for. A stale view is refreshed once before that is judged, because
+     *     the indexer can be seconds ahead of it.
      */
     synchronized LogIndexView view(
             String project, Predicate<LogIndexView> isCurrent, Predicate<LogIndexView> isFar, Duration wait) {
         long start = System.nanoTime();
+        long refreshed = isStale ? published + 1 : published;
         // The indexer takes the request when it starts a turn, and one turn may not be enough.
         while (!isCurrent.test(view)) {
             if (wanted.add(project)) {
                 notifyAll();
             }
             long left = wait.toNanos() - (System.nanoTime() - start);
-            if (left <= 0 || isFar.test(view) || isPaused() || isStopped()) {
+            if (left <= 0 || (published >= refreshed && isFar.test(view)) || isPaused() || isStopped()) {
                 break;
             }
             long seen = published;
@@ -82,8 +85,18 @@ final class IndexRefreshCoordinator {
         }
     }
 
+    /** The index has changes that the published view lacks. */
+    synchronized void markStale() {
+        isStale = true;
+    }
+
+    synchronized boolean isStale() {
+        return isStale;
+    }
+
     synchronized void publish(LogIndexView next) {
         view = next;
+        isStale = false;
         published++;
         notifyAll();
     }

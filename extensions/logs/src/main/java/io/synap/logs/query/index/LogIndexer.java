@@ -65,7 +65,6 @@ final class LogIndexer implements AutoCloseable {
     /** After a failed write it counts as paused until a commit succeeds, because the buffer hides a full disk. */
     private boolean recovers;
 
-    private boolean isPublished = true;
     private boolean isCommitted = true;
     private long sweepNanos = System.nanoTime();
     private long publishedNanos;
@@ -126,7 +125,8 @@ final class LogIndexer implements AutoCloseable {
         if (refreshCoordinator.status().state() == State.STARTING) {
             report(adds);
         }
-        if (!isPublished && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
+        if (refreshCoordinator.isStale()
+                && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
             publish(open);
         }
         if (!isCommitted && (isOver(committedNanos, COMMIT_PAUSE) || (recovers && behind.isEmpty()))) {
@@ -240,7 +240,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void changed() {
-        isPublished = false;
+        refreshCoordinator.markStale();
         isCommitted = false;
     }
 
@@ -254,7 +254,6 @@ final class LogIndexer implements AutoCloseable {
             searched.closeReaders();
         }
         searched = open;
-        isPublished = true;
         publishedNanos = System.nanoTime();
     }
 
