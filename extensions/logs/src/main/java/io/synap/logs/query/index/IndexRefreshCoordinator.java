@@ -11,24 +11,30 @@ import java.util.function.Predicate;
 final class IndexRefreshCoordinator {
     final PartitionReaderCache readers = new PartitionReaderCache();
 
+    private final Duration farViewAgeMax;
     private final Set<String> wanted = new HashSet<>();
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
     private long published;
+    private long publishedNanos;
     private boolean isStale;
     private boolean isSuspect;
     private boolean closed;
 
+    /** @param farViewAgeMax from this age on, a search refreshes a stale view before it judges that the view is far behind */
+    IndexRefreshCoordinator(Duration farViewAgeMax) {
+        this.farViewAgeMax = farViewAgeMax;
+    }
+
     /**
      * Asks for a view that is current, and returns the present one after this time.
      *
-     * @param isFar whether a view lacks too much to wait for. A stale view is refreshed once before that is judged, because
-     *     the indexer can be seconds ahead of it.
+     * @param isFar whether a view lacks too much to wait for
      */
     synchronized LogIndexView view(
             String project, Predicate<LogIndexView> isCurrent, Predicate<LogIndexView> isFar, Duration wait) {
         long start = System.nanoTime();
-        long refreshed = isStale ? published + 1 : published;
+        long refreshed = needsRefresh(farViewAgeMax) ? published + 1 : published;
         // The indexer takes the request when it starts a turn, and one turn may not be enough.
         while (!isCurrent.test(view)) {
             if (wanted.add(project)) {
@@ -90,14 +96,15 @@ final class IndexRefreshCoordinator {
         isStale = true;
     }
 
-    synchronized boolean isStale() {
-        return isStale;
+    synchronized boolean needsRefresh(Duration ageMax) {
+        return isStale && (published == 0 || System.nanoTime() - publishedNanos >= ageMax.toNanos());
     }
 
     synchronized void publish(LogIndexView next) {
         view = next;
         isStale = false;
         published++;
+        publishedNanos = System.nanoTime();
         notifyAll();
     }
 

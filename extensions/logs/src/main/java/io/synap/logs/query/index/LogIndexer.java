@@ -38,13 +38,16 @@ final class LogIndexer implements AutoCloseable {
     /** With many projects the pause is so many times as long as listing them takes. */
     private static final int PAUSE_FACTOR = 100;
 
+    /** During a backlog, alert rules and the panels of a dashboard share one refresh. */
+    private static final Duration FAR_VIEW_AGE_MAX = Duration.ofMillis(500);
+
     private static final Duration PUBLISH_PAUSE = Duration.ofSeconds(5);
     private static final Duration COMMIT_PAUSE = Duration.ofSeconds(30);
     private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
     private final LogProjectStore store;
     private final LogIndexSettings settings;
-    private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator();
+    private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator(FAR_VIEW_AGE_MAX);
     private final Thread thread =
             Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
     private final Instant started;
@@ -67,7 +70,6 @@ final class LogIndexer implements AutoCloseable {
 
     private boolean isCommitted = true;
     private long sweepNanos = System.nanoTime();
-    private long publishedNanos;
     private long committedNanos;
     /** When a project last had work left after its turn. */
     private long unfinishedNanos = System.nanoTime();
@@ -125,8 +127,7 @@ final class LogIndexer implements AutoCloseable {
         if (refreshCoordinator.status().state() == State.STARTING) {
             report(adds);
         }
-        if (refreshCoordinator.isStale()
-                && (!wanted.isEmpty() || endsRebuild || isOver(publishedNanos, PUBLISH_PAUSE))) {
+        if (refreshCoordinator.needsRefresh(wanted.isEmpty() && !endsRebuild ? PUBLISH_PAUSE : Duration.ZERO)) {
             publish(open);
         }
         if (!isCommitted && (isOver(committedNanos, COMMIT_PAUSE) || (recovers && behind.isEmpty()))) {
@@ -254,7 +255,6 @@ final class LogIndexer implements AutoCloseable {
             searched.closeReaders();
         }
         searched = open;
-        publishedNanos = System.nanoTime();
     }
 
     private void report(boolean adds) {

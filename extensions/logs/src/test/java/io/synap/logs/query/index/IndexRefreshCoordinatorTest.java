@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IndexRefreshCoordinatorTest {
     private static final Duration WAIT = Duration.ofHours(1);
 
-    private final IndexRefreshCoordinator coordinator = new IndexRefreshCoordinator();
+    private final IndexRefreshCoordinator coordinator = new IndexRefreshCoordinator(Duration.ZERO);
 
     /** As with unreadable history, which the indexer retries only after a minute. */
     @Test
@@ -25,9 +25,19 @@ class IndexRefreshCoordinatorTest {
         assertThat(coordinator.view("shop", _ -> false, _ -> true, WAIT)).isEqualTo(LogIndexView.NONE);
     }
 
+    @Test
+    void recentViewThatIsFarBehindIsReturnedAtOnce() {
+        IndexRefreshCoordinator recent = new IndexRefreshCoordinator(WAIT);
+        recent.publish(LogIndexView.NONE);
+        recent.markStale();
+
+        assertThat(recent.view("shop", _ -> false, _ -> true, WAIT)).isEqualTo(LogIndexView.NONE);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void staleViewThatIsFarBehindIsRefreshedOnce(boolean hasCaughtUp) throws Exception {
+        coordinator.publish(LogIndexView.NONE);
         coordinator.markStale();
         LogIndexView refreshed = new LogIndexView(Map.of("shop", ProjectCoverage.NONE));
         FutureTask<LogIndexView> search = new FutureTask<>(
