@@ -69,6 +69,7 @@ public final class LogVolumeBenchmark {
     public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         LogVolumeBenchmark row = new LogVolumeBenchmark(run);
         row.ingest();
+        run.await("searchable records", row.lines, row::searchableRecords);
         row.sizes();
         row.search();
         row.query();
@@ -106,6 +107,13 @@ public final class LogVolumeBenchmark {
                 run.add("logs.ingest.cpu", "ingest, mining and indexing", "µs CPU/line", cpu);
             }
         }
+    }
+
+    private long searchableRecords() throws IOException {
+        return run.api()
+                .get(project + "/search?count=true")
+                .at("/metadata/total")
+                .asLong();
     }
 
     private long stat(String pointer) throws IOException {
