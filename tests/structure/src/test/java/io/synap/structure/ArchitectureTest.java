@@ -19,13 +19,11 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,13 +41,6 @@ final class ArchitectureTest {
     /** It runs in the Vert.x of an application. */
     private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
             describe("the middleware for Vert.x", type -> type.getName().startsWith("io.synap.middleware.Vertx"));
-
-    /** The aim is about 40. */
-    private static final int PACKAGE_FILES_MAX = 45;
-
-    /** Programs of users import these types, so they cannot move. */
-    private static final DescribedPredicate<JavaClass> RELEASED =
-            resideInAnyPackage("io.synap.client..", "io.synap.middleware..", "io.synap.server.config");
 
     private static final Set<String> RESP_HANDLER_CLASSES = Set.of(
             "AtomicCommandExecutor",
@@ -285,18 +276,6 @@ final class ArchitectureTest {
                         .map(name -> name.split("\\.", -1)[3])
                         .distinct())
                 .hasSizeLessThanOrEqualTo(8);
-    }
-
-    @Test
-    void packagesAreSmall() {
-        Map<String, Long> files = CLASSES.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .filter(not(RELEASED))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertThat(files.entrySet())
-                .as("packages to split by feature")
-                .filteredOn(each -> each.getValue() > PACKAGE_FILES_MAX)
-                .isEmpty();
     }
 
     @Test

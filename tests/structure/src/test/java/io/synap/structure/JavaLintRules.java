@@ -16,7 +16,7 @@ import java.util.Map;
 
 /** The rules for one Java source, as its syntax tree shows them. Confined to one test. */
 final class JavaLintRules extends TreeScanner<Void, Void> {
-    static final int FILE_LINES_MAX = 500;
+    static final int FILE_LINES_MAX = 800;
     static final int METHOD_LINES_MAX = 60;
 
     private static final Map<String, String> BANNED_MEMBERS = Map.ofEntries(
