@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this version understands. Tests set the property, to have several versions. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 7);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 8);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
@@ -46,6 +46,12 @@ public final class FeatureLevel {
 
     /** The level from which no leader serves a superseded copy of a shard. */
     public static final int SUPERSEDED_SHARDS = 7;
+
+    /** The level from which each member has one session on a leader, and the leader refuses requests of an older epoch. */
+    public static final int MEMBER_SESSIONS = 8;
+
+    /** The level from which an idempotency session also remembers the requests that changed nothing. */
+    public static final int REMEMBERED_NO_OPS = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
