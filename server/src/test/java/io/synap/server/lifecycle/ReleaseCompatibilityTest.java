@@ -138,6 +138,7 @@ class ReleaseCompatibilityTest {
         Path data = folder.resolve("filled");
         List<String> requests = Files.readAllLines(REQUESTS);
         SynapServer server = TestServer.start(config(version, data, "persistence.fsync=always"));
+        sealEvents(server);
         String member = "";
         for (String request : requests) {
             if (!request.startsWith("GET ")) {
@@ -168,14 +169,29 @@ class ReleaseCompatibilityTest {
         }
     }
 
+    /** Creates the room {@code archive}, whose first events are only in a history file. */
+    private void sealEvents(SynapServer server) throws Exception {
+        String room = "/api/v1/streams/archive";
+        client.ask(server, "PUT " + room + " {\"retention\":{\"memory_bytes\":300000}}");
+        for (int digits : new int[] {1, 2, 3, 300_000, 200_000}) {
+            client.ask(
+                    server,
+                    "POST %s/events {\"event\":\"stored\",\"data\":\"%s\"}".formatted(room, "7".repeat(digits)));
+        }
+        Eventually.holds(
+                () -> client.ask(server, "GET " + room).findPath("sealed_bytes").asLong() > 0);
+        // A snapshot waits until the history file is durable.
+        client.ask(server, "POST /snapshot");
+    }
+
     /** A server on a copy of stored data, at the time when it was stored: leases and delays last as long as then. */
     private SynapServer open(Path version, String archive) throws IOException {
         Path data = Files.createTempDirectory(folder, archive);
         Instant stored = Instant.MIN;
         try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
-                Stream<Path> files = Files.list(zip.getPath("/"))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, data.resolve(file.getFileName().toString()));
+                Stream<Path> files = Files.walk(zip.getPath("/"))) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, data.resolve(file.getRoot().relativize(file).toString()));
                 Instant written = Files.getLastModifiedTime(file).toInstant();
                 stored = written.isAfter(stored) ? written : stored;
             }
@@ -190,9 +206,9 @@ class ReleaseCompatibilityTest {
 
     private static void pack(Path data, Path archive) throws IOException {
         try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"));
-                Stream<Path> files = Files.list(data)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, zip.getPath(file.getFileName().toString()), StandardCopyOption.COPY_ATTRIBUTES);
+                Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, zip.getPath(data.relativize(file).toString()), StandardCopyOption.COPY_ATTRIBUTES);
             }
         }
     }
