@@ -260,7 +260,8 @@ public enum BenchmarkSuite {
           RabbitMQ get four seconds. The clusters whose turn it is not stay running.
         - **set**: 50 connections to the leader each set a new key to 64 bytes, and wait for the reply. Synap is sent
           SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails unless the server
-          has all keys. The *baseline build* is the Synap of `--against-home`.
+          has all keys. The *baseline build* is the Synap of `--against-home`. The figures for *one client* are measured
+          afterwards on the same clusters, with one connection.
         - The **warm-up** in *set* is that of one fresh cluster, in windows of 4.5 seconds from its first election. The
           figure at 30 s is the last window that has ended by then. Steady throughput is the median of the rounds or of
           the last five windows, whichever is higher.

@@ -95,10 +95,28 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
                 keep(env, target.name(), flow(env, target, env.settings().steady()));
             }
         }
+        if (spec.equals(Spec.SET)) {
+            measureOneClient(env, compared);
+        }
         warmUp.report(env, id + ".warm-up", throughput(env).median(env.ours().name()));
         env.note(
                 "%d publishers and %d consumers; µs of the generator's CPU/%s: %s",
                 spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::least));
+    }
+
+    /** One client gains nothing from batched commits, so its latency is that of a whole commit. */
+    private void measureOneClient(BenchmarkEnvironment env, List<BenchmarkTarget<BrokerBenchClient>> compared)
+            throws IOException, InterruptedException {
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, compared)) {
+                BrokerLoadGenerator.Outcome outcome =
+                        flow(env, target, 1, env.settings().steady());
+                env.versusPeers(id + ".one-client.p50", "one client, p50", "ms")
+                        .add(target.name(), outcome.confirmNanos().getValueAtPercentile(50) / NANOS_PER_MILLI);
+                env.versusPeers(id + ".one-client.cpu", "one client", "µs CPU/" + spec.item())
+                        .add(target.name(), outcome.cost().serverMicros());
+            }
+        }
     }
 
     private BrokerDestination destination(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target) {
@@ -109,10 +127,16 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     private BrokerLoadGenerator.Outcome flow(
             BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, Duration measured)
             throws IOException, InterruptedException {
+        return flow(env, target, spec.publishers(), measured);
+    }
+
+    private BrokerLoadGenerator.Outcome flow(
+            BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, int publishers, Duration measured)
+            throws IOException, InterruptedException {
         BrokerDestination to = destination(env, target);
-        long backlogMax = 8L * spec.batch() * Math.max(spec.publishers(), spec.takers());
-        BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
-                spec.publishers(), spec.takers(), spec.batch(), backlogMax, LEAD, measured);
+        long backlogMax = 8L * spec.batch() * Math.max(publishers, spec.takers());
+        BrokerLoadGenerator.Plan plan =
+                new BrokerLoadGenerator.Plan(publishers, spec.takers(), spec.batch(), backlogMax, LEAD, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(
                         plan,
                         () -> to.client().publisher(to.port(), to.name()),
@@ -120,7 +144,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
                         env.server(target)::cpuMicros)
                 .run();
         // Events that are only read stay.
-        long removed = spec.publishers() > 0 ? outcome.taken() : 0;
+        long removed = publishers > 0 ? outcome.taken() : 0;
         to.requireHeld(held.merge(target.name(), outcome.published() - removed, Long::sum));
         return outcome;
     }
