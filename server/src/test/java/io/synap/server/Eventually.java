@@ -1,5 +1,6 @@
 package io.synap.server;
 
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -15,7 +16,7 @@ public final class Eventually {
 
     /** Asks again and again; fails when it does not become true for long, or the test's time is over. */
     public static void until(BooleanSupplier condition) {
-        until(PAUSE_NANOS_MIN, condition);
+        until(NANOS_MAX, PAUSE_NANOS_MIN, condition);
     }
 
     /** As {@link #until}, for a question that can fail. */
@@ -31,14 +32,19 @@ public final class Eventually {
 
     /** As {@link #until}, for a question that would take the CPU from those who are waited for, such as a new connection. */
     public static void untilAskingRarely(BooleanSupplier condition) {
-        until(PAUSE_NANOS_MAX, condition);
+        until(NANOS_MAX, PAUSE_NANOS_MAX, condition);
     }
 
-    private static void until(long pauseNanosMin, BooleanSupplier condition) {
+    /** As {@link #untilAskingRarely}, for a condition that can take longer than the usual limit. */
+    public static void within(Duration limit, BooleanSupplier condition) {
+        until(limit.toNanos(), PAUSE_NANOS_MAX, condition);
+    }
+
+    private static void until(long nanosMax, long pauseNanosMin, BooleanSupplier condition) {
         long began = System.nanoTime();
         while (!condition.getAsBoolean()) {
             long waited = System.nanoTime() - began;
-            if (waited > NANOS_MAX) {
+            if (waited > nanosMax) {
                 throw new AssertionError("the condition did not become true");
             }
             // The backoff leaves the CPU to the awaited threads, and adds at most an eighth to a long wait.

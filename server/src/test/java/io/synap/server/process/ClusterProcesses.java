@@ -280,7 +280,16 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Sends an HTTP request to a member; returns the status and the body. */
     String http(int member, String method, String path, String body) {
-        HttpRequest request = HttpRequest.newBuilder(uri(member, path))
+        return http(method, uri(member, path), body);
+    }
+
+    /** Whether a member passes its readiness probe. */
+    boolean isReady(int member) {
+        return http("GET", uri(member, "").resolve("/health/ready"), "").startsWith("200 ");
+    }
+
+    private static String http(String method, URI uri, String body) {
+        HttpRequest request = HttpRequest.newBuilder(uri)
                 .timeout(Duration.ofSeconds(20))
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body))

@@ -1,6 +1,7 @@
 package io.synap.server.process;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,11 +97,26 @@ final class NetworkNamespaces implements AutoCloseable {
         }
     }
 
+    /** Whether a host has TCP data whose retransmission has backed off, and can therefore arrive late. */
+    boolean isRetransmitting() {
+        try {
+            for (int host = 0; host < count; host++) {
+                if (ip("netns", "exec", name(host), "ss", "--tcp", "--numeric", "--info")
+                        .contains(" backoff:")) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private void send(int from, int to, String ethernet) throws IOException {
         ip("-n", name(from), "neigh", "replace", address(to), "lladdr", ethernet, "dev", LINK, "nud", "permanent");
     }
 
-    private static void ip(String... arguments) throws IOException {
+    private static String ip(String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("ip"));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -109,6 +125,7 @@ final class NetworkNamespaces implements AutoCloseable {
             if (process.waitFor() != 0) {
                 throw new IOException(String.join(" ", command) + ": " + said.strip());
             }
+            return said;
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);
