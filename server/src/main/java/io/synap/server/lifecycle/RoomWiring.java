@@ -1,13 +1,11 @@
 package io.synap.server.lifecycle;
 
-import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.config.CompletionConfig;
 import io.synap.server.config.PresenceConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.metrics.MetricSourceRegistry;
-import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.data.completion.CompletionEventPublisher;
@@ -47,11 +45,7 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
         if (storage.node().leadership() != null) {
             PresenceRelay.connect(present, storage.node());
         }
-        Settings ofRequesters = settings.ofRooms();
-        RoomSubscriptionContext live = new RoomSubscriptionContext(
-                audience,
-                present,
-                name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
+        RoomSubscriptionContext live = new RoomSubscriptionContext(audience, present);
         LeaderTracker cluster = storage.node().leadership();
         if (cluster != null) {
             RoomSubscriberRelay.connect(audience, storage.node());
@@ -59,7 +53,7 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
                     .asLeader()
                     .handle(
                             MemberLink.Kind.CREATE_ROOM,
-                            new RoomCreationHandler(storage.node(), RespWiring.streams(config), live));
+                            new RoomCreationHandler(storage.node(), RespWiring.streams(config)));
         }
         telemetry.add(families -> {
             if (present.total() > 0) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -78,6 +79,20 @@ class CompletionEventsTest {
         } while (answer.statusCode() == 404);
         assertThat(answer.statusCode()).isEqualTo(200);
         return MAPPER.readTree(answer.body()).get("data");
+    }
+
+    @Test
+    void theNameOfASubscribersRoomDoesNotChangeItsRetention() throws Exception {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(client, TestServer.httpPort(server), "/ws", null)) {
+            for (String room : List.of("shop_events", "user_events", "request_log")) {
+                socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");
+                assertThat(retention(room)).isEqualTo(retention("shop_events"));
+            }
+        }
+    }
+
+    private JsonNode retention(String room) throws Exception {
+        return MAPPER.readTree(send("GET /api/v1/streams/" + room, "").body()).required("retention");
     }
 
     @Test

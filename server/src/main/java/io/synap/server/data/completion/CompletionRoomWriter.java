@@ -1,12 +1,15 @@
 package io.synap.server.data.completion;
 
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
@@ -19,14 +22,22 @@ import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.data.topic.TopicService;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes to the rooms of requesters and deletes rooms that are no longer needed. Confined to one thread. */
+/**
+ * Writes to the rooms of requesters and deletes rooms that are no longer needed. Confined to one thread.
+ *
+ * <p>A room that this class creates has a retention. A client can have created the room first, and can keep its own events there. Such a
+ * room keeps its settings. If it has no retention, this class removes old completion events from it, and never any other event.
+ */
 final class CompletionRoomWriter {
     private static final String VERSION = "1";
     /** Rooms that are checked while a shard is locked once. */
@@ -41,6 +52,7 @@ final class CompletionRoomWriter {
     private final CompletionRoomSettings settings;
     private final RoomSubscriberCounts audience;
     private final NativeByteString name = new NativeByteString();
+    private final StreamEventFieldCursor fields = new StreamEventFieldCursor();
     private final OperationBatch batch = new OperationBatch();
 
     CompletionRoomWriter(
@@ -80,6 +92,8 @@ final class CompletionRoomWriter {
     void write(Bytes room, OperationCompletionEvent event) throws InterruptedException {
         events.execute(() -> {
             make(room.toArray());
+            // The append is last, because the whole task is repeated if the shard moves.
+            var _ = change(room, this::surplus);
             append(room.toArray(), event);
         });
     }
@@ -110,13 +124,43 @@ final class CompletionRoomWriter {
                 .append();
     }
 
+    /** The trim of the oldest event, if that is a completion event and a room without retention has reached the limit. */
+    private @Nullable StreamOperation surplus(StreamRoom room) {
+        return isUnbounded(room) && room.length() >= settings.eventsMax() && isCompletion(room, room.firstOffset())
+                ? new StreamOperation.TrimRoom(
+                        Bytes.of(room.name()), new Trim(Trim.By.LENGTH, false, room.length() - 1, 0, 0))
+                : null;
+    }
+
+    private static boolean isUnbounded(StreamRoom room) {
+        return room.config().equals(StreamRoom.Config.UNBOUNDED) && room.groups() == null && room.sealedLength() == 0;
+    }
+
+    /** Whether the server has written the event for the request or the user that the room is named after. */
+    private boolean isCompletion(StreamRoom room, long offset) {
+        long event = room.event(offset);
+        return text(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
+                && new OperationRequester(
+                                text(event, StreamEventFieldFormat.REQUEST_ID),
+                                text(event, StreamEventFieldFormat.USER_ID))
+                        .rooms()
+                        .contains(Bytes.of(room.name()));
+    }
+
+    /** Empty if the event lacks the field, or if its value is not contiguous in memory. */
+    private String text(long event, int code) {
+        return fields.of(event).seek(code) && fields.valueAddress() != 0
+                ? new String(RawMemory.toArray(fields.valueAddress(), fields.valueLength()), StandardCharsets.UTF_8)
+                : "";
+    }
+
     /** Deletes idle rooms and returns their number. */
     int sweep() throws InterruptedException {
         int removed = 0;
         access.tick();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             for (Bytes room : access.shard(shard).isServed() ? idle(shard) : List.<Bytes>of()) {
-                removed += remove(shard, room) ? 1 : 0;
+                removed += change(room, open -> isIdle(open) ? new StreamOperation.Delete(room) : null) ? 1 : 0;
             }
         }
         access.endBatch();
@@ -149,31 +193,46 @@ final class CompletionRoomWriter {
     }
 
     private boolean isIdle(StreamRoom room) {
-        return room.length() == 0
-                && OperationRequester.isRoom(room.name())
-                && settings.areOf(room)
-                && room.groups() == null
-                && Math.max(room.created(), access.ofWall(room.lastIdMillis())) < access.now() - settings.idleMillis()
-                && audience.count(Bytes.of(room.name())) == 0;
-    }
-
-    /** Deletes a room if it is still idle. */
-    private boolean remove(int shard, Bytes removed) throws InterruptedException {
-        if (topics.roomReaderCount(removed) > 0) {
+        if (!OperationRequester.isRoom(room.name())
+                || room.groups() != null
+                || audience.count(Bytes.of(room.name())) > 0) {
             return false;
         }
-        access.awaitLogSpace(removed.length() + InternalRoomWriter.OVERHEAD_BYTES);
-        batch.clear();
-        batch.add(new StreamOperation.Delete(removed));
+        long unusedMillis = access.now() - Math.max(room.created(), access.ofWall(room.lastIdMillis()));
+        if (unusedMillis <= settings.idleMillis()) {
+            return false;
+        }
+        return room.length() == 0
+                ? settings.areOf(room)
+                : unusedMillis > settings.ageMillis() && isUnbounded(room) && hasOnlyCompletions(room);
+    }
+
+    private boolean hasOnlyCompletions(StreamRoom room) {
+        return room.length() <= settings.eventsMax()
+                && LongStream.iterate(room.firstOffset(), offset -> offset >= 0, offset -> room.ceiling(offset + 1))
+                        .allMatch(offset -> isCompletion(room, offset));
+    }
+
+    /** Applies the operation that is chosen under the shard's lock, and returns whether there was one. */
+    private boolean change(Bytes changed, Function<StreamRoom, @Nullable StreamOperation> choice)
+            throws InterruptedException {
+        if (topics.roomReaderCount(changed) > 0) {
+            return false;
+        }
+        int shard = HashSlots.shardOf(changed.toArray());
+        access.awaitLogSpace(changed.length() + InternalRoomWriter.OVERHEAD_BYTES);
         access.ensureServing();
         access.begin(1L << shard);
         try {
             StreamRoom room = access.shard(shard)
                     .streams()
-                    .find(name.set(removed.toArray()).address(), name.length());
-            if (room == null || !isIdle(room)) {
+                    .find(name.set(changed.toArray()).address(), name.length());
+            StreamOperation operation = room == null ? null : choice.apply(room);
+            if (operation == null) {
                 return false;
             }
+            batch.clear();
+            batch.add(operation);
             access.batches().applyLocked(batch);
             return true;
         } finally {

@@ -17,7 +17,8 @@ public final class InternalRoomWriter {
     /** The log space for an operation beside its name and its events. */
     public static final int OVERHEAD_BYTES = 512;
 
-    private static final String SOURCE = "synap";
+    /** The metadata {@code source} of the events. */
+    public static final String SOURCE = "synap";
 
     private final ShardAccessor access;
     private final StreamService streams;

@@ -17,8 +17,10 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.data.stream.InternalRoomWriter;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;
+import io.synap.server.data.stream.StreamService;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Instant;
@@ -112,6 +114,29 @@ final class CompletionRoomWriterTest {
         audience.remove(Bytes.utf8("user_u"));
         assertThat(rooms.sweep()).isEqualTo(1);
         assertThat(names()).containsExactly("other 0", "user_mine 0");
+    }
+
+    @Test
+    void aRoomOfAClientLosesOnlyCompletionEvents() throws InterruptedException {
+        for (String room : List.of("request_q", "user_events", "user_shared")) {
+            run(new StreamOperation.Configure(Bytes.utf8(room), Mode.CREATE, SETTINGS_OF_OTHERS));
+        }
+        tell("", "events");
+        tell("", "shared");
+        InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
+        for (String room : List.of("user_events", "user_shared")) {
+            other.execute(() ->
+                    other.begin(Bytes.utf8(room).toArray(), "signup", Map.of()).append());
+        }
+        for (int i = 0; i < 5; i++) {
+            tell("q", "events");
+        }
+        now.addAndGet(9_000);
+        assertThat(rooms.sweep()).isZero();
+        assertThat(names()).containsExactly("request_q 3", "user_events 6", "user_shared 2");
+        now.addAndGet(1_001);
+        assertThat(rooms.sweep()).isEqualTo(1);
+        assertThat(names()).containsExactly("user_events 6", "user_shared 2");
     }
 
     private static final StreamOperation.Settings SETTINGS_OF_OTHERS = new StreamOperation.Settings(0L, 0L, 0L, false);

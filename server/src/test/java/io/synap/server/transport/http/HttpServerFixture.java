@@ -318,8 +318,7 @@ final class HttpServerFixture implements AutoCloseable {
                 new RoomSubscriptionContext(
                         new RoomSubscriberCounts(),
                         new PresenceService(
-                                PresenceLimits.DEFAULTS, Clock.systemUTC(), () -> System.nanoTime() / 1_000_000),
-                        name -> RoomSubscriptionContext.UNBOUNDED),
+                                PresenceLimits.DEFAULTS, Clock.systemUTC(), () -> System.nanoTime() / 1_000_000)),
                 RedriveStartListener.NONE,
                 pubSub,
                 CHANNELS,
