@@ -2,12 +2,12 @@ export function randomId(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** Like `JSON.parse`, but a 64-bit integer that a `number` cannot hold exactly becomes a `bigint`. */
+/** Like `JSON.parse`, but an integer that a `number` cannot hold exactly becomes a `bigint`. */
 export function parseJson(text: string): unknown {
   return decodeJson(text, false);
 }
 
-/** As `parseJson`. With `exact`, an integer of more than 64 bits also becomes a `bigint`. */
+/** As `parseJson`. With `exact`, every integer above 2^53 becomes a `bigint`. */
 export function decodeJson(text: string, exact: boolean | undefined): unknown {
   const plain: unknown = JSON.parse(text);
   if (!/(?:^|[\s:,[-])\d{16}/.test(text)) return plain;
@@ -16,11 +16,18 @@ export function decodeJson(text: string, exact: boolean | undefined): unknown {
   const marked = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
     if (token === '"') inString = !inString;
     const large = !inString && /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
-    return large && (exact || (/^-?\d{16,20}$/.test(token) && BigInt(token) < 2n ** 64n)) ? `"${mark}${token}"` : token;
+    return large && (exact || !isReadAsNumber(token)) ? `"${mark}${token}"` : token;
   });
   return JSON.parse(marked, (_, value: unknown) =>
     typeof value === 'string' && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value,
   );
+}
+
+/** Whether an integer of more than 64 bits is the exact or the shortest form of a `number`, and so may have been one. */
+function isReadAsNumber(digits: string): boolean {
+  const [integer, number] = [BigInt(digits), Number(digits)];
+  if ((integer > -(10n ** 20n) && integer < 2n ** 64n) || !Number.isFinite(number)) return false;
+  return BigInt(number) === integer || number.toExponential().replace(/\.|e.*/g, '') === digits.replace(/0+$/, '');
 }
 
 /** JSON text that `stringifyJson` writes as it is. */
@@ -34,9 +41,35 @@ export class RawJson {
 
 /** Like `JSON.stringify`, but a `bigint` becomes a number with all its digits. */
 export function stringifyJson(value: unknown, indent?: number): string {
-  const literalOf = (each: unknown) =>
-    typeof each === 'bigint' ? String(each) : each instanceof RawJson ? each.text : undefined;
-  return encodeJson(value, literalOf, indent);
+  return encodeJson(value, rawLiteral, indent);
+}
+
+function rawLiteral(value: unknown): string | undefined {
+  return typeof value === 'bigint' ? String(value) : value instanceof RawJson ? value.text : undefined;
+}
+
+/** As `stringifyJson`, but it throws if a part of the value would lose its content. `exact` is that of `decodeJson`. */
+export function losslessJson(value: unknown, exact: boolean | undefined): string {
+  return encodeJson(value, (each, name, holder) => {
+    // `toJSON` has replaced an invalid date with null.
+    const isInvalidDate = each === null && tagOf((holder as Record<string, unknown>)[name]) === 'Date';
+    const loss = isInvalidDate ? 'an invalid Date' : lossOf(each, exact);
+    if (loss) throw new TypeError(`${name ? `"${name}"` : 'it'} is ${loss}`);
+    return rawLiteral(each);
+  });
+}
+
+function lossOf(value: unknown, exact: boolean | undefined): string | undefined {
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
+  if (typeof value === 'bigint') {
+    const rounded = !exact && isReadAsNumber(String(value)) && BigInt(Number(value)) !== value;
+    return rounded ? 'a bigint that would be read as a rounded number; set exactValues' : undefined;
+  }
+  if (typeof value !== 'object' || value === null) return undefined;
+  const tag = tagOf(value);
+  if (/^(Object|String|Number|Boolean)$|Array$/.test(tag)) return undefined;
+  // JSON has only the enumerable properties, which lack the entries of a Map and the message of an Error.
+  return tag === 'Error' || Object.keys(value).length === 0 ? `of the type ${tag}; convert it first` : undefined;
 }
 
 /** Like `JSON.stringify`, but a value for which `literalOf` returns a text is written as that text. */

@@ -24,7 +24,7 @@ export interface SynapOptions {
   pendingMax?: number;
   /** The most calls in the backlog. Further ones fail with `TOO_MANY_IN_FLIGHT`. Default: 100,000. */
   backlogMax?: number;
-  /** Refuses values that JSON would change, and reads integers of any size exactly. Default: false. */
+  /** Also refuses values that JSON would convert, and reads every integer above 2^53 as a `bigint`. Default: false. */
   exactValues?: boolean;
   /** The largest command; at most `websocket.message_bytes_max` of the server. Default: 4 MiB. */
   messageBytesMax?: number;

@@ -36,7 +36,7 @@ export class PubSub {
     options: { metadata?: Record<string, string> } = {},
     call?: CommandOptions,
   ): Promise<number> {
-    // The server refuses a lone surrogate in all other texts.
+    // Earlier servers replace a lone surrogate in the metadata.
     if (this.#synap.exactValues && /\p{Surrogate}/u.test(Object.entries(options.metadata ?? {}).join())) {
       throw invalid('the metadata contains a lone surrogate');
     }

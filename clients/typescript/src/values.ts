@@ -12,7 +12,7 @@ export interface ValueRules {
 /** The server returns a longer number as a string, if it is all the data of an event. */
 const BARE_NUMBER_CHARS_MAX = 15;
 
-/** The JSON text that is read as an equal value; throws if there is none. Without `exactValues`, any JSON text. */
+/** The JSON text that is read as an equal value; throws if there is none. Without `exactValues`, it may be converted. */
 export function exactJson(value: unknown, { exactValues }: ValueRules): string {
   if (!exactValues) return jsonText(value);
   try {

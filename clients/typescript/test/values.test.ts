@@ -47,7 +47,12 @@ const REFUSED: unknown[] = [
 ].flatMap((each) => [each, { nested: [each] }]);
 REFUSED.push([undefined], Array(1), { bytes: new Uint8Array(1) }, { bytes: Buffer.from('a') });
 
-describe.each(Object.entries(ROUTES))('through a %s', (_, echo) => {
+const LOST: unknown[] = [
+  ...[NaN, Infinity, 10n ** 30n, new Date(NaN), new Map([['a', 1]]), new Set([1]), /a/, new Error('a')],
+  ...[new ArrayBuffer(1), new DataView(new ArrayBuffer(1)), new Blob(['a']), Promise.resolve(1)],
+].flatMap((each) => [each, { nested: [each] }]);
+
+describe.each(Object.entries(ROUTES))('through a %s', (route, echo) => {
   test('a value comes back equal', async () => {
     const synap = client();
     for (const value of EQUAL) expect(await echo(synap, value, name())).toEqual(value);
@@ -60,9 +65,17 @@ describe.each(Object.entries(ROUTES))('through a %s', (_, echo) => {
   });
 
   test('without exactValues, values are converted as by JSON.stringify', async () => {
-    const read = await echo(plainClient(), [new Date(0), NaN, undefined, 1e20], name());
-    expect(read).toEqual(['1970-01-01T00:00:00.000Z', null, null, 1e20]);
+    const read = await echo(plainClient(), [new Date(0), undefined, 1e20, 1.2345678901234567e20], name());
+    expect(read).toEqual(['1970-01-01T00:00:00.000Z', null, 1e20, 1.2345678901234567e20]);
     expect(Number(await echo(plainClient(), 0.1 + 0.2, name()))).toBe(0.1 + 0.2);
+  });
+
+  test.each(['websocket', 'http'] as const)('without exactValues, no content is lost over %s', async (transport) => {
+    const synap = plainClient({ transport });
+    const kept = [20000000000000000001n, -(10n ** 30n) - 1n, 10n ** 399n, JSON.parse('{"__proto__": 1}') as unknown];
+    // A request over HTTP can overtake the subscription.
+    if (transport === 'websocket' || route !== 'channel') expect(await echo(synap, kept, name())).toEqual(kept);
+    for (const value of LOST) expect((await failure(echo(synap, value, name()))).code).toBe('INVALID_ARGUMENT');
   });
 });
 
@@ -102,6 +115,11 @@ test('a lone surrogate is never replaced', async () => {
     synap.rooms.publish(place, { data: 1, headers: { a: text } }),
     synap.pubsub.publish(place, 1, { metadata: { a: text } }),
     synap.pubsub.publish(text, 1),
+    synap.command('pubsub.publish', { topic: place, payload: 1, metadata: { a: text } }),
+    synap.presence.join(place, text).ready,
+    synap.presence.join(place, 'ann', { info: [text] }).ready,
+    synap.rooms.publish(place, { data: 1, key: text }),
+    synap.rooms.publish(place, { data: 1, metadata: { source: text } }),
   ];
   const outcomes = await Promise.allSettled(calls);
   expect(outcomes).toMatchObject(calls.map(() => ({ reason: { code: 'INVALID_ARGUMENT' } })));

@@ -1,7 +1,8 @@
 package io.synap.client.codec;
 
 import io.synap.client.wire.Utf8Text;
-import java.nio.charset.StandardCharsets;
+import io.synap.protocol.text.StrictUtf8;
+import java.nio.charset.CharacterCodingException;
 
 /**
  * Converts values to bytes and back. Implementations must be thread-safe. An exception from {@code encode} is thrown to
@@ -28,7 +29,7 @@ public interface Codec<T> {
         };
     }
 
-    /** Text in UTF-8. It refuses unpaired surrogates with INVALID_ARGUMENT. */
+    /** Text in UTF-8. It refuses unpaired surrogates with INVALID_ARGUMENT, and bytes that are not UTF-8 with CODEC_FAILED. */
     static Codec<String> text() {
         return new Codec<>() {
             @Override
@@ -38,7 +39,11 @@ public interface Codec<T> {
 
             @Override
             public String decode(byte[] bytes) {
-                return new String(bytes, StandardCharsets.UTF_8);
+                try {
+                    return StrictUtf8.decode(bytes, 0, bytes.length);
+                } catch (CharacterCodingException binary) {
+                    throw new IllegalArgumentException("it is not UTF-8 text; read it with Codec.bytes()", binary);
+                }
             }
         };
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,24 @@ final class JsonCodecTest {
         JsonCodec<Map<String, List<Person>>> families = JsonCodec.of(new TypeReference<>() {});
         Map<String, List<Person>> all = Map.of("Smith", List.of(ann, new Person("Bob", 1)));
         assertThat(families.decode(families.encode(all))).isEqualTo(all);
+    }
+
+    @Test
+    void decimalsOfAnUndeclaredTypeAreNotRounded() {
+        JsonCodec<Object> any = JsonCodec.of(Object.class);
+        List<Object> numbers = List.of(
+                0.1 + 0.2,
+                -0.0,
+                new BigDecimal("20.000000000000000001"),
+                new BigDecimal("1E+400"),
+                new BigDecimal("1E-400"));
+        assertThat(any.decode(any.encode(numbers))).isEqualTo(numbers);
+    }
+
+    @Test
+    void theTextCodecDoesNotReplaceBytes() {
+        assertThat(Codec.text().decode(utf8("\ufffd"))).isEqualTo("\ufffd");
+        assertThatThrownBy(() -> Codec.text().decode(new byte[] {-1})).hasMessageContaining("Codec.bytes()");
     }
 
     @Test

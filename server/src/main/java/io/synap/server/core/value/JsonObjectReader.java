@@ -240,10 +240,16 @@ public final class JsonObjectReader implements RequestParameters {
         return text(any(name), "field '" + name + "' must be a string");
     }
 
+    /** As {@link #textOrNull}, for an error message. It can have an unpaired surrogate, because its client has truncated it. */
+    public @Nullable String diagnosticOrNull(Field field) {
+        JsonNode value = find(field);
+        return value != null && value.isTextual() ? value.textValue() : textOrNull(field);
+    }
+
     /** A string. Bytes are allowed if they are UTF-8. */
     private static String text(JsonNode value, String otherwise) {
         if (value.isTextual()) {
-            return value.textValue();
+            return Utf8.requireEncodable(value.textValue());
         }
         if (value instanceof BinaryNode bytes) {
             try {
@@ -291,7 +297,7 @@ public final class JsonObjectReader implements RequestParameters {
     @Override
     public List<String> list(String name, int countMax) {
         JsonNode value = any(name);
-        return value.isTextual() ? List.of(value.textValue()) : texts(name, countMax);
+        return value.isTextual() ? List.of(text(name)) : texts(name, countMax);
     }
 
     public JsonNode array(String name, int countMax) {

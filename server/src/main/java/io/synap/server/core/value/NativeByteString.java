@@ -114,7 +114,7 @@ public final class NativeByteString implements NativeRange {
     private static long putPair(long target, String text, int at) {
         int point = text.codePointAt(at);
         if (point < Character.MIN_SUPPLEMENTARY_CODE_POINT) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the text contains an unpaired surrogate");
+            throw Utf8.unpairedSurrogate();
         }
         RawMemory.putByte(target, (byte) (0xf0 | point >> 18));
         RawMemory.putByte(target + 1, (byte) (0x80 | (point >> 12 & 0x3f)));

@@ -1,5 +1,7 @@
 package io.synap.server.core.value;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -19,6 +21,24 @@ public final class Utf8 {
     private static final long HIGH_BITS = 0x8080808080808080L;
 
     private Utf8() {}
+
+    /**
+     * Returns the text if UTF-8 can represent it. A JSON string can have an unpaired surrogate as an escape sequence.
+     *
+     * @throws SynapException INVALID_ARGUMENT otherwise
+     */
+    public static String requireEncodable(String text) {
+        for (int at = 0; at < text.length(); at++) {
+            if (Character.isSurrogate(text.charAt(at)) && Character.isBmpCodePoint(text.codePointAt(at++))) {
+                throw unpairedSurrogate();
+            }
+        }
+        return text;
+    }
+
+    static SynapException unpairedSurrogate() {
+        return new SynapException(ErrorCode.INVALID_ARGUMENT, "the text contains an unpaired surrogate");
+    }
 
     public static boolean isValid(long address, int length) {
         return check(ACCEPT, address, length) == ACCEPT;

@@ -11,7 +11,7 @@ import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.security.Namespace;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import java.nio.charset.StandardCharsets;
+import io.synap.server.core.value.Utf8;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +75,6 @@ public record PresenceJoinRequest(String member, Bytes info) {
             return new PresenceJoinRequest(fields.text(PresenceDescriptors.MEMBER), Bytes.EMPTY);
         }
         return new PresenceJoinRequest(
-                fields.text(PresenceDescriptors.MEMBER),
-                Bytes.of(info.toString().getBytes(StandardCharsets.UTF_8)));
+                fields.text(PresenceDescriptors.MEMBER), Bytes.utf8(Utf8.requireEncodable(info.toString())));
     }
 }

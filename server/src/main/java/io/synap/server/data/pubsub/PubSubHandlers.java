@@ -14,6 +14,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.Utf8;
 import io.synap.server.core.value.ValueJsonCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -108,7 +109,7 @@ final class PubSubHandlers {
             String value = each.getValue().isTextual()
                     ? each.getValue().textValue()
                     : each.getValue().toString();
-            metadata.put(each.getKey(), value);
+            metadata.put(Utf8.requireEncodable(each.getKey()), Utf8.requireEncodable(value));
             bytes += each.getKey().length() + value.length();
         }
         hub.limits().checkMessage(bytes);
