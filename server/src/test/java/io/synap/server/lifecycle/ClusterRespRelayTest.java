@@ -273,16 +273,85 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void serverCommandsAreForTheLeaderAfterTheFirstDataCommand() throws IOException {
-        for (int member : List.of(follower(), READER)) {
+    void commandsAboutTheNodeDoNotDependOnEarlierCommands() throws IOException {
+        String[] probes = {"CONFIG GET port", "CLIENT ID", "HELLO", "CLUSTER MYID", "SLOWLOG GET 0"};
+        for (int member : List.of(follower(), READER, SPARE)) {
             RespClient client = connect(member);
-            assertThat(call(client, "INFO server"))
-                    .contains("tcp_port:" + members.get(member).respPort());
-            assertThat(call(client, "GET a", "INFO server"))
-                    .contains("tcp_port:" + members.get(leader).respPort());
-            assertThat(onLeader("CLIENT KILL ID " + call(client, "CLIENT ID"))).isEqualTo("1");
+            String fresh = call(client, probes);
+            for (String earlier : List.of("GET a", "SELECT 1", "BLPOP none 0.001", "WATCH a", "CLIENT TRACKING ON")) {
+                assertThat(call(client, earlier, "INFO server", "ROLE", "GET a"))
+                        .contains("tcp_port:" + members.get(member).respPort(), "[slave, ");
+                assertThat(call(client, probes)).isEqualTo(fresh);
+            }
+            assertThat(call(client, "CONFIG SET timeout 0", "SET a 1", "MULTI", "EXEC", "DEL a"))
+                    .isEqualTo("OK OK OK null 1");
+            assertThat(call(connect(member, "GET a"), "CLIENT KILL ID " + call(client, "CLIENT ID")))
+                    .isEqualTo("1");
             assertThatThrownBy(client::receive).isInstanceOf(EOFException.class);
         }
+    }
+
+    @Test
+    void aForwardedTransactionCannotAddressTheLeader() throws IOException {
+        RespClient client = connect(follower());
+        for (String command : List.of("INFO", "CONFIG RESETSTAT", "CLIENT KILL ID 999999", "BGSAVE")) {
+            assertThat(call(client, "MULTI", command, "EXEC")).contains("outside the transaction", "EXECABORT");
+        }
+        assertThat(call(client, "MULTI", "TIME", "CLIENT ID", "EXEC"))
+                .endsWith("], " + call(client, "CLIENT ID") + "]");
+    }
+
+    @Test
+    void theIdOfAMemberUnblocksACommandThatWaitsOnTheLeader() throws IOException {
+        for (RespClient caller :
+                List.of(connect(follower()), connect(follower(), "GET a"), connect(follower(), "READONLY"))) {
+            RespClient blocked = connect(follower());
+            String id = call(blocked, "CLIENT ID");
+            send(blocked, "BLPOP never 0");
+            awaitBlocked(leader, 1);
+            assertThat(call(caller, "CLIENT UNBLOCK " + id)).isEqualTo("1");
+            assertThat(blocked.receive()).isNull();
+        }
+    }
+
+    @Test
+    void aPauseAndAMonitorOfAMemberCoverTheCommandsThatItForwards() throws IOException {
+        RespClient writer = connect(follower(), "GET a");
+        RespClient administrator = connect(follower(), "GET a");
+        RespClient monitor = connect(follower(), "MONITOR");
+        call(writer, "GET monitored");
+        assertThat(monitor.receive()).asString().contains("monitored");
+        call(administrator, "CLIENT PAUSE 100000 WRITE");
+        send(writer, "INCR paused");
+        awaitBlocked(follower(), 1);
+        assertThat(onLeader("INCR paused")).isEqualTo("1");
+        call(administrator, "CLIENT UNPAUSE");
+        assertThat(writer.receive()).isEqualTo(2L);
+    }
+
+    @Test
+    void theReplyModeCoversLocalAndForwardedCommands() throws IOException {
+        assertThat(exchange("GET a\r\nCLIENT REPLY SKIP\r\nROLE\r\nSLOWLOG GET 0\r\nGET a\r\n"))
+                .isEqualTo("$-1|*0|$-1|");
+        assertThat(exchange("CLIENT REPLY SKIP\r\nGET a\r\nSLOWLOG GET 0\r\nGET a\r\n"))
+                .isEqualTo("*0|$-1|");
+        assertThat(exchange("GET a\r\nCLIENT REPLY OFF\r\nROLE\r\nGET a\r\nCLIENT REPLY ON\r\nSLOWLOG GET 0\r\n"))
+                .isEqualTo("$-1|+OK|*0|");
+    }
+
+    @Test
+    void waitAndRedirectsDoNotDependOnEarlierCommands() throws IOException {
+        assertThat(call(connect(follower()), "WAIT 0 0")).containsOnlyDigits();
+        RespClient client = connect(follower(), "GET a", "CLUSTER SLOTS");
+        assertThat(call(client, "GET a")).contains("MOVED");
+        assertThat(call(client, "DEL a")).contains("MOVED");
+    }
+
+    @Test
+    void eachRequestOfAnHttpConnectionIsRoutedByItself() {
+        InProcessServerFixture member = members.get(follower());
+        member.ask("GET /api/v1/kv/a");
+        assertThat(member.ask("GET /api/v1/replication").path("role").asText()).isEqualTo("replica");
     }
 
     @Test

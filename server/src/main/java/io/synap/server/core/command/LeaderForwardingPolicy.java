@@ -46,7 +46,8 @@ public final class LeaderForwardingPolicy {
                 && !client.who().isInProcess();
     }
 
-    private static boolean isAboutData(CommandSpec command) {
+    /** Whether a command uses replicated state, and not only that of one node or connection. */
+    public static boolean isAboutData(CommandSpec command) {
         return command.domain() != PermissionDomain.ADMIN
                 || command.family() == CommandFamily.LOGS
                 || command.writes()

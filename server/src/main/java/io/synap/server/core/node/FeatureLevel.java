@@ -50,6 +50,9 @@ public final class FeatureLevel {
     /** The level from which each member has one session on a leader, and the leader refuses requests of an older epoch. */
     public static final int MEMBER_SESSIONS = 8;
 
+    /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */
+    public static final int RELAYED_CLIENT_IDS = 8;
+
     /** The level from which an idempotency session also remembers the requests that changed nothing. */
     public static final int REMEMBERED_NO_OPS = 8;
 

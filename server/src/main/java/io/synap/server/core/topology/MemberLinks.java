@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -74,6 +75,9 @@ public final class MemberLinks {
         }
     }
 
+    /** Without a fence, a follower is assumed to have the accounts of its leader after this time. */
+    private static final long BEHIND_MILLIS_MAX = 600;
+
     private final Side asLeader = new Side();
     private final Side asMember = new Side();
     private final AtomicInteger dependents = new AtomicInteger();
@@ -118,6 +122,13 @@ public final class MemberLinks {
      */
     public CompletableFuture<Long> fence() {
         return Objects.requireNonNull(client).fence();
+    }
+
+    /** Completes when a follower has the accounts of its leader, or when it cannot get them. */
+    public CompletableFuture<Long> accountsCaughtUp() {
+        return isEnabled() && !isCutOff()
+                ? fence().exceptionally(noLeader -> 0L)
+                : new CompletableFuture<Long>().completeOnTimeout(0L, BEHIND_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
     /** Whether this node has had no leader or no link for {@link LeaderTracker#WAIT_MILLIS_MAX}, or its data has diverged. */

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -27,9 +28,13 @@ public final class ClientPauseGate {
             return nowMillis >= untilMillis;
         }
 
-        boolean holds(RespClientState client, RespCommandEntry command) {
-            MultiExecTransaction transaction = client.transaction();
-            boolean executes = transaction != null && transaction.changes() && command.isExec();
+        boolean holds(RespConnection connection, RespCommandEntry command) {
+            MultiExecTransaction transaction = connection.client().transaction();
+            // Only the leader knows whether a forwarded transaction writes.
+            boolean executes = command.isExec()
+                    && (transaction == null
+                            ? connection.route().has(RelayCheckpoint.IN_TRANSACTION)
+                            : transaction.changes());
             return (all
                             || executes
                             || command.writes()
@@ -73,7 +78,7 @@ public final class ClientPauseGate {
     /** Whether the command must wait; then its connection waits until the end of the pause. */
     boolean holds(RespConnection connection, RespCommandEntry command) {
         ClientPause pause = present;
-        if (pause == null || !pause.holds(connection.client(), command)) {
+        if (pause == null || !pause.holds(connection, command)) {
             return false;
         }
         connection.stops().add(RespBlockReasons.PAUSED);

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.ClientTrackingState.Mode;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.regex.Pattern;
 
 /** A connection in the client list of the HTTP API; the static methods give the fields of CLIENT LIST. Immutable. */
@@ -57,8 +58,8 @@ public record RespClientListEntry(
         RespClientState client = connection.client();
         WatchedKeys watch = client.watch();
         String flags = (client.isSubscriber() ? "P" : "")
-                + (client.transaction() != null ? "x" : "")
-                + (isWaiting(connection) ? "b" : "")
+                + (client.transaction() != null || connection.route().has(RelayCheckpoint.IN_TRANSACTION) ? "x" : "")
+                + (isWaiting(connection) || connection.route().has(RelayCheckpoint.BLOCKED) ? "b" : "")
                 + trackingFlags(client)
                 + (watch != null && watch.isTouched() ? "d" : "");
         return flags.isEmpty() ? "N" : flags;

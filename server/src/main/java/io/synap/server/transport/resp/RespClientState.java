@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
@@ -39,6 +40,7 @@ public final class RespClientState implements AccessControl.Client {
     private int patterns;
     private int shardChannels;
     private boolean forwarded;
+    private @Nullable Origin origin;
     /** The commands that the forwarding member can still send to restore the client's state; null outside its handshake. */
     private @Nullable List<String> handshake;
 
@@ -51,6 +53,9 @@ public final class RespClientState implements AccessControl.Client {
     private @Nullable ClientTrackingState tracking;
     /** Made by the first thread that has a message. */
     private volatile @Nullable TrackingInvalidationQueue invalidations;
+
+    /** The ID that a relayed connection has on its member, with the {@link RespConnectionRegistry#runId} of that member. */
+    public record Origin(String runId, long id) {}
 
     /** Whether replies are sent. */
     public enum ReplyMode {
@@ -110,6 +115,20 @@ public final class RespClientState implements AccessControl.Client {
 
     public long id() {
         return id;
+    }
+
+    /** The ID that the client knows, which is that on the node that it is connected to. */
+    public long visibleId() {
+        return origin == null ? id : origin.id();
+    }
+
+    @Nullable
+    Origin origin() {
+        return origin;
+    }
+
+    public void origin(Origin onMember) {
+        origin = onMember;
     }
 
     public String address() {
@@ -210,6 +229,20 @@ public final class RespClientState implements AccessControl.Client {
 
     public void replyMode(ReplyMode mode) {
         replyMode = mode;
+    }
+
+    /** Applies CLIENT REPLY; returns false if its argument is no mode. */
+    public boolean changeReplyMode(RespArguments request) {
+        if (request.is(2, "ON")) {
+            replyMode = ReplyMode.ON;
+        } else if (request.is(2, "OFF")) {
+            replyMode = ReplyMode.OFF;
+        } else if (!request.is(2, "SKIP")) {
+            return false;
+        } else if (replyMode == ReplyMode.ON) {
+            replyMode = ReplyMode.SKIP_NEXT;
+        }
+        return true;
     }
 
     /** Sets the numbers of subscriptions. */

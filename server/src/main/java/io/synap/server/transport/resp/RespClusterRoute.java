@@ -2,13 +2,15 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
+import io.synap.protocol.resp.RespText;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads, all behind a fence. The rest goes
  * to the leader through a {@link RespUpstream}. A request is executed here only when the upstream has answered all earlier ones.
+ *
+ * <p>A command about the node is executed here whether or not there is an upstream. The state of the connection, such as its login and
+ * its transaction, is on the leader while there is one, so the commands that change that state are forwarded.
  */
 public final class RespClusterRoute implements RespUpstream.Downstream {
     /** The outcome for a request. */
@@ -41,6 +46,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         /** It needs neither data nor a leader. */
         UNFENCED,
         RESET,
+        /** See {@link RespCommandEntry#isAboutNode}. */
+        NODE,
+        /** A read of a Redis Cluster client, which gets a redirect or stale data. */
+        CLUSTER_READ,
+        /** Any other command of a Redis Cluster client that does not open an upstream. */
+        CLUSTER_OTHER,
         BLOCKING_READ,
         READ,
         OTHER
@@ -63,8 +74,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     /** Set on the leader, for a connection that a member relays. */
     private @Nullable RelayFrameEncoder frames;
 
-    /** Whether the client has used data through this follower. Then INFO, CONFIG, CLIENT and SHUTDOWN are for the leader. */
-    private boolean attached;
+    /** Whether the last forwarded request was CLIENT REPLY SKIP, so that the leader drops its next reply. */
+    private boolean leaderSkipsReply;
 
     private boolean leaderMissing;
     private int repeats;
@@ -89,6 +100,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Whether the cluster relays requests. Otherwise it tunnels whole connections. */
+    boolean relaysRequests() {
+        return node.featureLevel().allows(FeatureLevel.MEMBER_LINK);
+    }
+
+    /** Whether members have links to the leader, which they need to serve subscriptions and reads. */
     boolean isEnabled() {
         return links != null && links.isEnabled();
     }
@@ -114,9 +130,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
     }
 
-    /** Whether the upstream has requests to answer. */
+    /** Whether the upstream has requests to answer. Another thread may see an earlier state. */
     boolean isForwarding() {
-        return upstream != null && !upstream.isSettled();
+        RespUpstream open = upstream;
+        return open != null && !open.isSettled();
     }
 
     /** Decides for the request between two addresses; {@code inputEnd} is the end of all input. */
@@ -144,22 +161,52 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         RespUpstream open = upstream;
         if (open != null) {
             if (isForUpstream(open, kind) && open.hasCapacity()) {
-                fencedBytes = NOT_FENCED;
-                refusedHere = false;
-                open.send(request, start, end, command != null && command.isRepeatable());
-                return Decision.FORWARDED;
+                return forward(open, command, request, start, end);
             }
             if (!open.isSettled() || !open.hasCapacity()) {
                 return await();
             }
             if (kind == Kind.RESET
+                    || kind == Kind.CLUSTER_OTHER
                     || (kind == Kind.SUBSCRIBE && !client.isResp3() && !open.has(RelayCheckpoint.PINNED))) {
                 close();
             }
         }
-        return kind == Kind.OTHER || leaderMissing
-                ? Decision.DISPATCH
-                : serve(kind, client.bytesIn() - (inputEnd - end), links);
+        return switch (kind) {
+            case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
+            case SUBSCRIBE, UNFENCED, RESET, BLOCKING_READ, READ ->
+                leaderMissing ? Decision.DISPATCH : serve(kind, client.bytesIn() - (inputEnd - end), links);
+        };
+    }
+
+    /** CLIENT PAUSE, CLIENT LIST and MONITOR of this node also cover the requests that it forwards. */
+    private Decision forward(
+            RespUpstream open, @Nullable RespCommandEntry command, RespParser request, long start, long end) {
+        if (command != null) {
+            if (connection.loop().pauses().holds(connection, command)) {
+                return Decision.WAIT;
+            }
+            client.executing(command.lowerName());
+            connection.loop().shared().monitors().show(connection, command, request.arguments());
+        }
+        fencedBytes = NOT_FENCED;
+        refusedHere = false;
+        if (hasSkippedReplyHere()) {
+            // The leader drops this reply instead of the next one that the client expects.
+            open.send(RespRequestEncoder.encode(List.of("PING")));
+        }
+        open.send(request, start, end, command != null && command.isRepeatable());
+        // The commands that are executed here need the reply mode too.
+        if (command != null && request.arguments().count() == 3 && command.isClient("REPLY", request.arguments())) {
+            var _ = client.changeReplyMode(request.arguments());
+        }
+        var _ = client.mutesReply();
+        leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        return Decision.FORWARDED;
+    }
+
+    private boolean hasSkippedReplyHere() {
+        return leaderSkipsReply && client.replyMode() != RespClientState.ReplyMode.SKIP;
     }
 
     private Kind kind(@Nullable RespCommandEntry command, RespArguments arguments) {
@@ -172,8 +219,21 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             case "reset" -> Kind.RESET;
             default -> client.isSubscriberMode() ? Kind.UNFENCED : Kind.OTHER;
         };
-        if (kind != Kind.OTHER || client.isClusterAware()) {
-            return kind;
+        if (kind != Kind.OTHER) {
+            return kind == Kind.RESET || isEnabled() ? kind : Kind.OTHER;
+        }
+        if (command.isAboutNode(arguments)) {
+            return unblocksOnLeader(command, arguments) ? Kind.OTHER : Kind.NODE;
+        }
+        if (client.isClusterAware()) {
+            if (command.spec().has(RedisCommandFlag.PUBSUB)
+                    || command.lowerName().equals("ping")) {
+                return Kind.OTHER;
+            }
+            return command.spec().has(RedisCommandFlag.READONLY) ? Kind.CLUSTER_READ : Kind.CLUSTER_OTHER;
+        }
+        if (!isEnabled()) {
+            return Kind.OTHER;
         }
         if (command.isBlockingRead(arguments)) {
             return Kind.BLOCKING_READ;
@@ -186,9 +246,14 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return switch (kind) {
             case OTHER -> true;
             case RESET -> false;
+            // The leader queues or refuses it in a transaction, and refuses it to a subscriber that uses RESP2.
+            case NODE ->
+                open.isSettled()
+                        && (open.has(RelayCheckpoint.IN_TRANSACTION)
+                                || (open.has(RelayCheckpoint.LISTENING) && !client.isResp3()));
             // A read behind a write follows it, so that a pipeline does not stall.
             case READ -> pinned || !open.isSettled();
-            case BLOCKING_READ -> pinned && open.isSettled();
+            case BLOCKING_READ, CLUSTER_READ, CLUSTER_OTHER -> pinned && open.isSettled();
             case SUBSCRIBE, UNFENCED ->
                 pinned && open.isSettled() && (!client.isSubscriber() || open.has(RelayCheckpoint.IN_TRANSACTION));
         };
@@ -200,7 +265,6 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 fence(cluster);
                 return Decision.WAIT;
             }
-            attached = true;
             connection.loop().access().readAt(fenceMillis);
             if (kind == Kind.BLOCKING_READ) {
                 // The time of this fence is too old for the requests that wait behind it.
@@ -234,13 +298,26 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return Decision.WAIT;
     }
 
-    /** Whether a command that is about no data is for the leader too. */
-    boolean isAttached(RespCommandEntry command) {
-        return attached
-                && !client.isClusterAware()
-                && client.transaction() == null
-                && (command.spec().family() != CommandFamily.CONNECTION
-                        || command.lowerName().equals("client"));
+    /** Whether a command about this node has to open an upstream. */
+    boolean needsUpstream(RespCommandEntry command, RespArguments arguments) {
+        return upstream == null && !client.hasLocalState() && unblocksOnLeader(command, arguments);
+    }
+
+    /** Whether it is CLIENT UNBLOCK for a connection of this node whose command waits on the leader. */
+    private boolean unblocksOnLeader(RespCommandEntry command, RespArguments arguments) {
+        if (!command.isClient("UNBLOCK", arguments)
+                || arguments.count() < 3
+                || !RespText.isLong(arguments.address(2), arguments.length(2))) {
+            return false;
+        }
+        RespConnection target =
+                connection.loop().shared().clients().byId(RespText.toLong(arguments.address(2), arguments.length(2)));
+        return target != null && target.route().isForwarding() && relaysClientIds();
+    }
+
+    /** Whether the handshake of an upstream has the {@link RespClientState.Origin}. */
+    boolean relaysClientIds() {
+        return node.featureLevel().allows(FeatureLevel.RELAYED_CLIENT_IDS);
     }
 
     /** Holds the output until the leader knows a change of the subscriptions. */
@@ -306,22 +383,22 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     void attach(RespUpstream opened) {
         close();
         upstream = opened;
-        attached = true;
-        client.replyMode(RespClientState.ReplyMode.ON);
-        // Only the leader would see a READWRITE.
-        client.allowsStaleReads(false);
+        leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
         stay(false);
     }
 
     void readReplies(boolean more) {
         if (upstream != null) {
-            upstream.read(more);
+            // The reply of a command that is suspended here must not interrupt a push of the leader.
+            upstream.read(
+                    more && !(has(RelayCheckpoint.PINNED) && connection.stops().has(RespBlockReasons.SUSPENDED)));
         }
     }
 
-    /** Whether the last checkpoint of the upstream had one of these flags. */
+    /** Whether the last checkpoint of the upstream had one of these flags. Another thread may see an earlier state. */
     boolean has(int flags) {
-        return upstream != null && upstream.has(flags);
+        RespUpstream open = upstream;
+        return open != null && open.has(flags);
     }
 
     /** Whether local messages must wait, because the client has a part of a reply. */
@@ -358,7 +435,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 login(session.login().getFirst(), session.login().getLast());
             }
         }
-        if (client.isSubscriber()) {
+        if (!isForwarding() && !has(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
+            // Any other mode pins the connection. The leader can have refused or discarded a CLIENT REPLY.
+            client.replyMode(RespClientState.ReplyMode.ON);
+            leaderSkipsReply = false;
+        }
+        if (client.isSubscriber() || connection.loop().shared().monitors().has(connection)) {
             connection.subscriptions().writeTo(connection.output());
         }
         if (malformed != null && !isForwarding()) {
@@ -373,8 +455,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         RespEventLoop loop = connection.loop();
         client.login(user, password);
         connection.stops().add(RespBlockReasons.LOGGING_IN);
-        var _ = Objects.requireNonNull(links)
-                .fence()
+        MemberLinks cluster = Objects.requireNonNull(links);
+        var _ = (cluster.isEnabled() ? cluster.fence() : cluster.accountsCaughtUp())
                 .thenComposeAsync(
                         _ -> loop.shared()
                                 .control()
@@ -395,12 +477,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     @Override
     public void ended(@Nullable Collection<ByteBuf> requests) {
-        boolean monitors = has(RelayCheckpoint.MONITORING);
         if (has(RelayCheckpoint.REPLY_OFF)) {
             client.replyMode(RespClientState.ReplyMode.OFF);
-        } else if (monitors || has(RelayCheckpoint.REPLY_SKIP)) {
-            // A monitor has its confirmation already.
-            client.replyMode(RespClientState.ReplyMode.SKIP);
+        } else {
+            boolean skips = has(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyHere());
+            client.replyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
         }
         upstream = null;
         if (requests == null || malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
@@ -409,9 +490,6 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         if (!requests.isEmpty()) {
             connection.input().prepend(requests);
-        }
-        if (monitors) {
-            connection.input().prepend(List.of(Unpooled.wrappedBuffer(RespRequestEncoder.encode(List.of("MONITOR")))));
         }
     }
 
@@ -433,11 +511,6 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     boolean isRelayed() {
         return frames != null;
-    }
-
-    /** This node has become the leader, so the connection is one to the leader itself. */
-    void elected() {
-        attached = false;
     }
 
     /** The leadership of this node ends. A blocked command starts again at the next leader. */

@@ -109,8 +109,8 @@ public final class RespCommandContext {
         if (tracking != null && progress == null) {
             tracking.beforeCommand(this, command);
         }
-        if (!loop.shared().monitors().isEmpty() && progress == null) {
-            loop.shared().monitors().show(this, command);
+        if (progress == null) {
+            loop.shared().monitors().show(caller(), command, arguments());
         }
         reply.beginCommand();
         try {

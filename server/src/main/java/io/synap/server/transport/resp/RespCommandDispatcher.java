@@ -283,7 +283,7 @@ final class RespCommandDispatcher {
                 || !client.identity().isValid()
                 || client.runsOnMember()
                 || !(needsLeader(client, command, arguments)
-                        || connection.route().isAttached(command))) {
+                        || connection.route().needsUpstream(command, arguments))) {
             return false;
         }
         if (connection.route().takeLeaderMissing()) {
@@ -302,10 +302,11 @@ final class RespCommandDispatcher {
         return true;
     }
 
-    /** Whether the client finds the leader itself. As in Redis Cluster, channels belong to no slot. */
+    /** Whether the client finds the leader itself. As in Redis Cluster, channels and connections belong to no slot. */
     private static boolean isRedirected(RespConnection connection, RespCommandEntry command) {
         return connection.client().isClusterAware()
-                && (!command.spec().has(RedisCommandFlag.PUBSUB)
+                && (!(command.spec().has(RedisCommandFlag.PUBSUB)
+                                || command.lowerName().equals("client"))
                         || connection.client().hasLocalState());
     }
 
@@ -320,7 +321,7 @@ final class RespCommandDispatcher {
     }
 
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
-        if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments)) {
+        if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments) || command.awaitsReplicas()) {
             return !client.isClusterAware() && LeaderForwardingPolicy.forwards(node, client);
         }
         return command.isAboutUsers(arguments)
@@ -342,6 +343,15 @@ final class RespCommandDispatcher {
         }
         if (client.isSubscriberMode() && command.isRefusedToSubscribers()) {
             call.requireNotSubscribed();
+        }
+        // Outside a transaction, such commands come only from members of earlier versions and through tunnels.
+        if (client.isForwarded()
+                && (client.transaction() != null
+                        ? command.differsOnLeader(arguments)
+                        : command.lowerName().equals("shutdown"))) {
+            throw RespCommandContext.error("'" + command.lowerName()
+                    + "' would address the leader instead of this member; send it "
+                    + (client.transaction() != null ? "outside the transaction" : "on a separate connection"));
         }
     }
 

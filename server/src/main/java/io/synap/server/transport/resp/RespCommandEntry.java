@@ -1,9 +1,11 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import java.util.Locale;
@@ -41,9 +43,12 @@ public record RespCommandEntry(
 
     private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
 
+    /** The subcommands of CLIENT that show or change the connections of a node. */
+    private static final List<String> ABOUT_CONNECTIONS =
+            List.of("ID", "INFO", "LIST", "KILL", "UNBLOCK", "PAUSE", "UNPAUSE");
+
     /** The commands beside reads that can be repeated at another leader. */
-    private static final Set<String> HARMLESS =
-            Set.of("ping", "echo", "info", "time", "select", "hello", "auth", "pubsub");
+    private static final Set<String> HARMLESS = Set.of("ping", "echo", "select", "hello", "auth", "pubsub");
 
     /** The commands that are executed at once after MULTI. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
@@ -101,11 +106,41 @@ public record RespCommandEntry(
                 && ABOUT_USERS.stream().anyMatch(name -> arguments.is(1, name));
     }
 
+    /** Whether the node that the client is connected to executes it, also if that node is a follower. */
+    boolean isAboutNode(RespArguments arguments) {
+        if (LeaderForwardingPolicy.isAboutData(spec)) {
+            return false;
+        }
+        return switch (lowerName) {
+            case "client" -> ABOUT_CONNECTIONS.stream().anyMatch(name -> isClient(name, arguments));
+            case "readonly", "readwrite" -> true;
+            default -> spec.family() == CommandFamily.SERVER && !awaitsReplicas() && !isAboutUsers(arguments);
+        };
+    }
+
+    /** Whether it would mean something else if the leader executed it for the client of another member. */
+    boolean differsOnLeader(RespArguments arguments) {
+        return isAboutNode(arguments)
+                && switch (lowerName) {
+                    case "time", "command", "module", "lolwut" -> false;
+                    case "acl" -> arguments.is(1, "LOG");
+                    case "client" -> !arguments.is(1, "ID");
+                    case "cluster" -> !arguments.is(1, "KEYSLOT");
+                    default -> true;
+                };
+    }
+
+    boolean awaitsReplicas() {
+        return lowerName.equals("wait") || lowerName.equals("waitaof");
+    }
+
+    /** Whether it is this subcommand of CLIENT. */
+    boolean isClient(String subcommand, RespArguments arguments) {
+        return lowerName.equals("client") && arguments.count() > 1 && arguments.is(1, subcommand);
+    }
+
     boolean turnsTrackingOn(RespArguments arguments) {
-        return lowerName.equals("client")
-                && arguments.count() > 2
-                && arguments.is(1, "TRACKING")
-                && arguments.is(2, "ON");
+        return isClient("TRACKING", arguments) && arguments.count() > 2 && arguments.is(2, "ON");
     }
 
     /** Whether the transaction of the client queues it. */

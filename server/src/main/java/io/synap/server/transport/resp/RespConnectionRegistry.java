@@ -4,6 +4,7 @@ import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import java.util.Collection;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The connections of all event loops, by ID. Thread-safe. */
 public final class RespConnectionRegistry {
     private final ConcurrentHashMap<Long, RespConnection> all = new ConcurrentHashMap<>();
+    private final String runId = UUID.randomUUID().toString();
     private final DataNode node;
     private final ClientRegistry registry;
     private final AtomicInteger open = new AtomicInteger();
@@ -60,6 +62,24 @@ public final class RespConnectionRegistry {
     @Nullable
     public RespConnection byId(long id) {
         return all.get(id);
+    }
+
+    /** The connection that a client means by an ID. The client of another member uses the IDs of that member. */
+    public @Nullable RespConnection byVisibleId(RespClientState caller, long id) {
+        RespClientState.Origin origin = caller.origin();
+        if (origin == null) {
+            return byId(id);
+        }
+        RespClientState.Origin wanted = new RespClientState.Origin(origin.runId(), id);
+        return all.values().stream()
+                .filter(each -> wanted.equals(each.client().origin()))
+                .findAny()
+                .orElse(null);
+    }
+
+    /** Distinguishes these IDs from those of other members, and from those before a restart. */
+    String runId() {
+        return runId;
     }
 
     public Collection<RespConnection> all() {

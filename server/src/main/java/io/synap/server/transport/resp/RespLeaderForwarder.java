@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the clients of a member to the leader: by a {@link RespUpstream}, or by a tunnel in a cluster without member links.
+ * Connects the clients of a member to the leader: by a {@link RespUpstream}, or by a tunnel below the feature level of member links.
  * Confined to one event loop.
  *
  * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
     public static final String FORWARDED = "SYNAP-RELAY";
+
+    /** The option of REPLCONF that has the {@link RespClientState.Origin} of a forwarded connection. */
+    public static final String ORIGIN = "SYNAP-ORIGIN";
 
     /** The option of REPLCONF that ends the handshake of an upstream. */
     public static final String FRAMED = "SYNAP-FRAMES";
@@ -116,7 +119,11 @@ public final class RespLeaderForwarder {
         if (state.database() != 0) {
             commands.add(List.of("SELECT", Integer.toString(state.database())));
         }
-        boolean framed = connection.route().isEnabled();
+        if (connection.route().relaysClientIds()) {
+            String member = connection.loop().shared().clients().runId();
+            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), member, Long.toString(state.id())));
+        }
+        boolean framed = connection.route().relaysRequests();
         if (framed) {
             commands.add(List.of(
                     "REPLCONF", FRAMED, leader.token(), state.replyMode().name()));

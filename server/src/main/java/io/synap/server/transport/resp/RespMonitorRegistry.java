@@ -4,6 +4,8 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -53,11 +55,13 @@ public final class RespMonitorRegistry {
     }
 
     /** Shows a command, unless it administers the server or can contain a password. */
-    void show(RespCommandContext call, RespCommandEntry command) {
-        if (command.spec().permission() == Permission.ADMIN || command.spec().hasSecrets()) {
+    void show(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+        if (isEmpty()
+                || command.spec().permission() == Permission.ADMIN
+                || command.spec().hasSecrets()) {
             return;
         }
-        byte[] line = line(call).getBytes(StandardCharsets.ISO_8859_1);
+        byte[] line = line(caller, arguments).getBytes(StandardCharsets.ISO_8859_1);
         for (Monitor each : all) {
             RespConnection connection = each.connection;
             boolean fits = each.waiting.addAndGet(line.length)
@@ -76,15 +80,16 @@ public final class RespMonitorRegistry {
         }
     }
 
-    private static String line(RespCommandContext call) {
-        long millis = call.access().toWall(call.access().now());
-        RespClientState client = call.caller().client();
+    private static String line(RespCaller caller, RespArguments arguments) {
+        ShardAccessor access = caller.loop().access();
+        long millis = access.toWall(access.now());
+        RespClientState client = caller.client();
         StringBuilder line = new StringBuilder(String.format(
                 Locale.ROOT, "+%d.%03d000 [%d %s]", millis / 1000, millis % 1000, client.database(), client.address()));
-        for (int i = 0; i < call.count() && line.length() < LINE_CHARS_MAX; i++) {
+        for (int i = 0; i < arguments.count() && line.length() < LINE_CHARS_MAX; i++) {
             line.append(" \"");
-            for (int at = 0; at < call.length(i) && line.length() < LINE_CHARS_MAX; at++) {
-                escape(RawMemory.getByte(call.address(i) + at), line);
+            for (int at = 0; at < arguments.length(i) && line.length() < LINE_CHARS_MAX; at++) {
+                escape(RawMemory.getByte(arguments.address(i) + at), line);
             }
             line.append(line.length() < LINE_CHARS_MAX ? "\"" : "...\"");
         }

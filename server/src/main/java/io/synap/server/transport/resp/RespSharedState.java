@@ -15,7 +15,6 @@ import io.synap.server.transport.resp.stats.WrongProtocolLogger;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the event loops of the Redis protocol share. Thread-safe. */
@@ -70,12 +69,11 @@ public final class RespSharedState {
     private void roleChanged() {
         handingOver = role == ReplicationRole.PRIMARY;
         role = node.role();
-        if (handingOver || role == ReplicationRole.PRIMARY) {
-            Consumer<RespClusterRoute> change = handingOver ? RespClusterRoute::handOver : RespClusterRoute::elected;
+        if (handingOver) {
             loops.forEach(loop -> loop.eventLoop()
                     .execute(() -> clients.all().stream()
                             .filter(each -> each.loop().equals(loop))
-                            .forEach(each -> change.accept(each.route()))));
+                            .forEach(each -> each.route().handOver())));
         }
     }
 

@@ -1,7 +1,5 @@
 package io.synap.server.transport.resp.command;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -12,7 +10,6 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -40,9 +37,6 @@ final class RespAuthCommands {
             "HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user>"
                 + " <pass> option can be used to authenticate the client and select the RESP protocol version at the"
                 + " same time";
-
-    /** Without a fence, a follower is assumed to have the accounts of its leader after this time. */
-    private static final long BEHIND_MILLIS_MAX = 600;
 
     private final Authenticator authenticator;
 
@@ -103,9 +97,10 @@ final class RespAuthCommands {
         LeaderTracker leadership = call.loop().node().leadership();
         CompletableFuture<ClientIdentity> verified = !isBehind
                 ? first
-                : first.exceptionallyCompose(
-                        unknown -> caughtUp(Objects.requireNonNull(leadership).links())
-                                .thenComposeAsync(later -> authenticator.verifyAuth(user, password, address), loop));
+                : first.exceptionallyCompose(unknown -> Objects.requireNonNull(leadership)
+                        .links()
+                        .accountsCaughtUp()
+                        .thenComposeAsync(later -> authenticator.verifyAuth(user, password, address), loop));
         var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
             if (failure == null) {
                 identified(connection, identity, user, password);
@@ -114,13 +109,6 @@ final class RespAuthCommands {
                 own.error(refusal(connection, user, failure));
             }
         })));
-    }
-
-    /** Completes when a follower has the accounts of its leader, or when it cannot get them. */
-    private static CompletableFuture<Long> caughtUp(MemberLinks links) {
-        return links.isEnabled() && !links.isCutOff()
-                ? links.fence().exceptionally(noLeader -> 0L)
-                : new CompletableFuture<Long>().completeOnTimeout(0L, BEHIND_MILLIS_MAX, MILLISECONDS);
     }
 
     /** Takes no {@link RespCommandContext}, which belongs to another connection by the time that a password is verified. */
@@ -193,9 +181,9 @@ final class RespAuthCommands {
             reply.field("server", "redis");
             reply.field("version", RespInfoCommand.REDIS_VERSION);
             reply.field("proto", resp3 ? 3 : 2);
-            reply.field("id", client.id());
+            reply.field("id", client.visibleId());
             reply.field("mode", "standalone");
-            reply.field("role", role == ReplicationRole.PRIMARY ? "master" : "replica");
+            reply.field("role", role == ReplicationRole.PRIMARY && !client.isForwarded() ? "master" : "replica");
             reply.bulk("modules");
             reply.array(0);
         }

@@ -6,7 +6,6 @@ import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespClientState;
-import io.synap.server.transport.resp.RespClientState.ReplyMode;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
@@ -40,7 +39,7 @@ final class RespClientCommands {
                 "ID",
                 2,
                 "Return the id of this connection.",
-                call -> call.reply().integer(state(call).id()));
+                call -> call.reply().integer(state(call).visibleId()));
         client.add("INFO", 2, "Describe this connection.", this::info);
         client.add("LIST", -2, "Describe all connections.", AdminSubcommand.of(this::list));
         client.add("GETNAME", 2, "Return this connection's name.", RespClientCommands::getName);
@@ -111,17 +110,11 @@ final class RespClientCommands {
     }
 
     private static void reply(RespCommandContext call) {
-        if (call.is(2, "ON")) {
-            state(call).replyMode(ReplyMode.ON);
-            call.reply().ok();
-        } else if (call.is(2, "OFF")) {
-            state(call).replyMode(ReplyMode.OFF);
-        } else if (call.is(2, "SKIP")) {
-            if (state(call).replyMode() == ReplyMode.ON) {
-                state(call).replyMode(ReplyMode.SKIP_NEXT);
-            }
-        } else {
+        if (!state(call).changeReplyMode(call.arguments())) {
             throw RespCommandContext.syntax();
+        }
+        if (call.is(2, "ON")) {
+            call.reply().ok();
         }
     }
 
@@ -132,7 +125,7 @@ final class RespClientCommands {
         if (call.count() == 4 && !call.is(3, "TIMEOUT") && !call.is(3, "ERROR")) {
             throw RespCommandContext.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
-        RespConnection connection = shared.clients().byId(call.integer(2));
+        RespConnection connection = shared.clients().byVisibleId(state(call), call.integer(2));
         boolean withError = call.count() == 4 && call.is(3, "ERROR");
         call.reply().integer(connection != null && connection.stops().unblock(withError) ? 1 : 0);
     }

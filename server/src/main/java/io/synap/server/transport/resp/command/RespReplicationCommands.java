@@ -100,6 +100,12 @@ public final class RespReplicationCommands {
             call.reply().ok();
             return;
         }
+        if (call.is(1, RespLeaderForwarder.ORIGIN) && call.count() == 5) {
+            requireMember(call);
+            call.connection().client().origin(new RespClientState.Origin(call.text(3), call.integer(4)));
+            call.reply().ok();
+            return;
+        }
         if (!call.is(1, "SYNAP-PORT")) {
             throw RespCommandContext.error(
                     "Unrecognized REPLCONF option: " + RespCommandTable.cText(call.arguments(), 1, 128));

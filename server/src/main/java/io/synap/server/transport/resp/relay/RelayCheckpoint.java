@@ -41,6 +41,8 @@ public record RelayCheckpoint(
     // With RELEASED: the modes that the member restores at the next leader.
     public static final int REPLY_OFF = 1 << 6;
     public static final int REPLY_SKIP = 1 << 7;
+
+    /** Only members of earlier versions forward MONITOR. */
     public static final int MONITORING = 1 << 8;
 
     /** The state with which a connection continues at the next leader. */

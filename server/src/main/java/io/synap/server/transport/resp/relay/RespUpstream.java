@@ -111,10 +111,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Adds a request, whose memory must stay valid until {@link #endBatch}. */
     public void send(RespParser request, long start, long end, boolean repeatable) {
         if (request.isInline()) {
-            byte[] encoded = RespRequestEncoder.encode(request.arguments());
-            writeRange();
-            write(Unpooled.wrappedBuffer(encoded));
-            sentBytes += encoded.length;
+            send(RespRequestEncoder.encode(request.arguments()));
         } else {
             if (start != rangeEnd) {
                 writeRange();
@@ -126,6 +123,13 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         if (!repeatable) {
             unrepeatableBytes = sentBytes;
         }
+    }
+
+    /** Adds an encoded request that is safe to repeat. */
+    public void send(byte[] encoded) {
+        writeRange();
+        write(Unpooled.wrappedBuffer(encoded));
+        sentBytes += encoded.length;
     }
 
     public void endBatch() {
