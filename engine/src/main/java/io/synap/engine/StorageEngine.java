@@ -62,6 +62,11 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         return shards[index].writer.exceeds(operation, valueBytesMax);
     }
 
+    /** The maximum size of a value that a client can write. */
+    public int valueBytesMax() {
+        return valueBytesMax;
+    }
+
     /** While a shard is fenced, it is not served on this node, whatever its placement is. Takes its lock. */
     public void fence(int index, boolean isFenced) {
         shard(index).moves.fence(isFenced);

@@ -158,7 +158,7 @@ public final class Kv<V> {
                 caller.call(ClientKvCommands.DELETE, of(key).integer("if_version", version), DELETED));
     }
 
-    /** Deletes keys, one by one, not atomically; returns how many existed. */
+    /** Deletes keys, up to 1,024 of them atomically; returns how many existed. */
     public CompletionStage<Long> deleteAll(Collection<String> keys) {
         return batches.deleteAll(keys(keys));
     }

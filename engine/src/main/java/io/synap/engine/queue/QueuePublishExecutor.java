@@ -2,9 +2,11 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueSetting;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes messages. Confined to its shard's lock. */
@@ -27,7 +29,7 @@ final class QueuePublishExecutor {
             outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }
-        ErrorCode error = refuse(queue, operation, now);
+        ErrorCode error = refuse(queue, operation, now, null);
         if (error != null) {
             outcome.rejected(error, 0);
             return;
@@ -53,7 +55,7 @@ final class QueuePublishExecutor {
 
     /** See {@link io.synap.engine.family.DataTypeStore#growth}. */
     long growth(Queue queue, long operation, long now) {
-        if (refuse(queue, operation, now) != null) {
+        if (refuse(queue, operation, now, null) != null) {
             return 0;
         }
         long bytes = 0;
@@ -116,8 +118,11 @@ final class QueuePublishExecutor {
      * Why the queue has no capacity for all messages; null if it has. A queue that drops its oldest messages always has
      * capacity, unless the new ones do not fit beside the LEASED ones. Duplicates within the same operation are counted
      * as if they were none.
+     *
+     * @param planned messages that count as published, to which these are added
      */
-    private @Nullable ErrorCode refuse(Queue queue, long operation, long now) {
+    @Nullable
+    ErrorCode refuse(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);
         long bytesMax = queue.setting(QueueSetting.MAX_BYTES);
         if (depthMax == 0 && bytesMax == 0) {
@@ -128,7 +133,7 @@ final class QueuePublishExecutor {
         body.of(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (earlier(queue, now) == 0) {
+            if (earlier(queue, now) == 0 && (planned == null || isFirstOf(planned, queue))) {
                 count++;
                 bytes += newMessage.bytes(queue);
             }
@@ -142,7 +147,21 @@ final class QueuePublishExecutor {
         boolean drops = queue.setting(QueueSetting.OVERFLOW) != 0;
         long depth = drops ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long held = !drops ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
+        if (planned != null && !drops) {
+            depth += planned.count;
+            held += planned.bytes;
+            planned.count += count;
+            planned.bytes += bytes;
+        }
         return exceeds(depth + count, depthMax) || exceeds(held + bytes, bytesMax) ? ErrorCode.QUEUE_FULL : null;
+    }
+
+    /** Notes the deduplication id of the draft; false if a planned message has it already. */
+    private boolean isFirstOf(PlannedMessages planned, Queue queue) {
+        return newMessage.dedupIdLength == 0
+                || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
+                || planned.dedupIds.add(
+                        Arrays.hashCode(RawMemory.toArray(newMessage.dedupId, newMessage.dedupIdLength)));
     }
 
     private static boolean exceeds(long number, long most) {

@@ -78,7 +78,8 @@ class LockedShardTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = new InProcessServerFixture(folder, "server.event_loops=1", "persistence.segment_bytes=4mb");
+        server = new InProcessServerFixture(
+                folder, "server.event_loops=1", "limits.command_batch_max=2000", "persistence.segment_bytes=4mb");
         node = TestServer.node(server.server());
     }
 
@@ -134,11 +135,12 @@ class LockedShardTest {
     }
 
     @Test
-    void deletionThatHasBegunWaitsForItsOtherKeys() {
+    void longDeletionThatHasBegunWaitsForItsOtherKeys() {
         server.redis("MSET", "first", "1", "{held}second", "2");
         CompletableFuture<JsonNode> deletion;
         try (var _ = new Hold(0)) {
-            deletion = ask("POST /api/v1/command {'command':'kv.mdel','payload':{'keys':['first','{held}second']}}"
+            String keys = "'first'," + "'absent',".repeat(ShardTransaction.ATOMIC_KEYS_MAX) + "'{held}second'";
+            deletion = ask(("POST /api/v1/command {'command':'kv.mdel','payload':{'keys':[" + keys + "]}}")
                     .replace('\'', '"'));
             Eventually.until(() -> server.redis("GET", "first") == null);
         }

@@ -14,14 +14,29 @@ import io.synap.server.core.node.ShardBusyException;
  * when memory or disk are full. Confined to one thread.
  */
 public final class TransactionAdmission {
+    /** What the operation on one name adds to the size of a transaction, beside its arguments. */
+    private static final int OPERATION_BYTES = 96;
+
     private boolean writes;
     private boolean hasScript;
     private boolean needsDisk;
     private long keyBytes;
     private long messageBytes;
 
-    /** @param bytes the approximate size of its arguments */
-    public void add(CommandSpec command, long bytes) {
+    /** The estimated size of the writes before the last one. A command that has started is not stopped by the limit. */
+    private long earlierWriteBytes;
+
+    private long lastWriteBytes;
+
+    /**
+     * @param bytes the approximate size of its arguments
+     * @param names the number of its keys, queues or rooms
+     */
+    public void add(CommandSpec command, long bytes, long names) {
+        if (command.writes()) {
+            earlierWriteBytes += lastWriteBytes;
+            lastWriteBytes = bytes + OPERATION_BYTES * names;
+        }
         writes |= command.writes();
         hasScript |= command.isScriptThatMayWrite();
         needsDisk |= command.has(CommandTrait.NEEDS_DISK);
@@ -36,13 +51,14 @@ public final class TransactionAdmission {
     /**
      * Checks the node, its memory and its disk. Outside a shard transaction it can evict keys and seal events for that.
      *
-     * @throws SynapException OUT_OF_MEMORY, DISK_FULL, or as {@link ShardAccessor#ensureServing}
+     * @throws SynapException OUT_OF_MEMORY, DISK_FULL, LIMIT_REACHED, or as {@link ShardAccessor#ensureServing}
      */
     public void check(ShardAccessor access) {
         if (!writes) {
             return;
         }
         access.ensureServing();
+        access.transactionLimit().check(earlierWriteBytes, "the writes of the transaction");
         if (needsDisk) {
             access.ensureDiskSpace();
         }

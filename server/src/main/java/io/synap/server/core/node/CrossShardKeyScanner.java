@@ -89,6 +89,32 @@ public final class CrossShardKeyScanner {
         return null;
     }
 
+    /** Runs a read while all shards of this group are locked. */
+    public void atomically(Runnable read) {
+        reader.lockAny(node.groups().served());
+        try {
+            read.run();
+        } finally {
+            reader.commit();
+        }
+    }
+
+    /** As {@link #atomically}, for a read that visits each key. Returns false, and runs nothing, if they are too many for that. */
+    public boolean atomicallyIfFew(Runnable read) {
+        reader.lockAny(node.groups().served());
+        try {
+            int database = reader.database();
+            long keys = node.engine().keyCount(database) + node.serverRooms().otherCount(database);
+            if (keys > ShardTransaction.ATOMIC_KEYS_MAX) {
+                return false;
+            }
+            read.run();
+            return true;
+        } finally {
+            reader.commit();
+        }
+    }
+
     /** The number of keys in the database, without those whose deadline has passed. Locks one shard after the other. */
     public long keyCount() {
         if (!node.repliesAwaitSync()) {
@@ -110,6 +136,13 @@ public final class CrossShardKeyScanner {
 
     /** It can also visit a room that counts as a key. */
     public void randomEntry(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+        if (!visitRandom(random, visitor, roomVisitor)) {
+            // A key may have been renamed into a shard that was already searched.
+            atomically(() -> visitRandom(random, visitor, roomVisitor));
+        }
+    }
+
+    private boolean visitRandom(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int first = (int) (random >>> 58);
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = first + i & HashSlots.SHARDS - 1;
@@ -127,16 +160,17 @@ public final class CrossShardKeyScanner {
                 if (room != null) {
                     progress.observe(index);
                     roomVisitor.accept(room);
-                    return;
+                    return true;
                 }
                 if (entry != 0) {
                     progress.observe(index);
                     visitor.entry(entry);
-                    return;
+                    return true;
                 }
             } finally {
                 shard.unlock();
             }
         }
+        return false;
     }
 }

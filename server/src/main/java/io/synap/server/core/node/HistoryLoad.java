@@ -22,6 +22,7 @@ public final class HistoryLoad implements AutoCloseable {
     final int attempts;
 
     private boolean isClosed;
+    private volatile boolean isReading = true;
 
     HistoryLoad(RunStore store, List<RunRange> ranges, long timeoutMillis, int attempts) {
         this.ranges = ranges;
@@ -29,6 +30,7 @@ public final class HistoryLoad implements AutoCloseable {
         this.attempts = attempts;
 
         var _ = store.load(ranges).whenComplete((pin, failure) -> {
+            isReading = false;
             if (failure != null) {
                 pinned.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);
             } else if (!pinned.complete(pin)) {
@@ -47,6 +49,11 @@ public final class HistoryLoad implements AutoCloseable {
         return pinned.isDone();
     }
 
+    /** Whether the store still works on it, also after its timeout. */
+    boolean isReading() {
+        return isReading;
+    }
+
     boolean isPinned() {
         return pinned.isDone() && !pinned.isCompletedExceptionally();
     }
@@ -57,6 +64,11 @@ public final class HistoryLoad implements AutoCloseable {
         if (!pinned.isCompletedExceptionally() || missed.stream().noneMatch(this::overlaps)) {
             return null;
         }
+        return failure();
+    }
+
+    /** The error of a load that has failed. */
+    SynapException failure() {
         return switch (pinned.exceptionNow()) {
             case SynapException refused
             when !refused.code().retryIsSafe() -> new SynapException(ErrorCode.LIMIT_REACHED, message(refused));

@@ -21,8 +21,10 @@ import org.jspecify.annotations.Nullable;
  * room's shard open.
  *
  * <p>A read throws {@link HistoryMissException} before any change, or HISTORY_UNAVAILABLE or HISTORY_UNREADABLE after its load has
- * failed. A request that misses again also loads what it has missed before, so it completes however small the cache is. A transaction
- * is repeated as a whole, so after its first change a read of sealed events throws NOT_SUPPORTED, whatever the cache holds.
+ * failed. A request that misses again also loads what it has missed before, so it completes however small the cache is.
+ *
+ * <p>A transaction is repeated as a whole, which is impossible after its first change. So a {@link TransactionDryRun} meets the misses
+ * before that. For a miss that it cannot foresee, as in a script, the thread waits for the load with the shards locked.
  */
 public final class HistoryReader {
     /** The limit of pinned bytes for one request. */
@@ -41,11 +43,11 @@ public final class HistoryReader {
 
     private boolean hasBegunCommand;
 
+    /** Whether a transaction has got the error of that load. Its further commands get it too, and later requests do not. */
+    private boolean hasFailed;
+
     /** The ranges that the plan of {@link #together} has found. */
     private final List<RunRange> planned = new ArrayList<>();
-
-    /** Whether the work of {@link #together} runs. */
-    private boolean isPinned;
 
     HistoryReader(ShardAccessor access) {
         this.access = access;
@@ -65,7 +67,7 @@ public final class HistoryReader {
 
     /** As {@link #readSlice}, for any read of the open shard. */
     public long slice(LongSupplier read) {
-        long result = translated(access.openShard(), read);
+        long result = translated(read);
         needsLoaded &= access.isInTransaction();
         return result;
     }
@@ -81,13 +83,11 @@ public final class HistoryReader {
             left[0]--;
             sink.value(event);
         };
-        var _ = translated(access.openShard(), () -> {
-            long next = from;
-            while (next >= 0 && left[0] > 0) {
-                next = read(room, back, next, to, left[0], Long.MAX_VALUE, counting);
-            }
-            return next;
-        });
+        long next = from;
+        while (next >= 0 && left[0] > 0) {
+            long first = next;
+            next = translated(() -> read(room, back, first, to, left[0], Long.MAX_VALUE, counting));
+        }
     }
 
     private static long read(
@@ -97,7 +97,7 @@ public final class HistoryReader {
 
     /** As {@link StreamRoom#withFields}. */
     public long withFields(StreamRoom room, long event) {
-        return room.sealedLength() == 0 ? event : translated(access.openShard(), () -> room.withFields(event));
+        return room.sealedLength() == 0 ? event : translated(() -> room.withFields(event));
     }
 
     /** Gets the sealed events that an operation delivers, directly before it is applied. */
@@ -105,7 +105,7 @@ public final class HistoryReader {
         if (isRepeat(shard, operation)) {
             return;
         }
-        var _ = translated(shard, () -> {
+        var _ = translated(() -> {
             shard.streams().history().stage(operation, access.now());
             return 0;
         });
@@ -135,17 +135,14 @@ public final class HistoryReader {
             work.run();
             return;
         }
-        if (access.transaction.hasEffects() || bytes(ranges) > BYTES_MAX) {
-            throw translate(ranges);
+        if (!isWithinLimits(ranges, 1)) {
+            throw tooMuch();
         }
-        try (HistoryLoad load = load(ranges, 0)) {
+        try (HistoryLoad load = access.transaction.hasEffects() ? await(ranges) : load(ranges, 0)) {
             if (!load.isPinned()) {
                 throw translate(ranges);
             }
-            isPinned = true;
             work.run();
-        } finally {
-            isPinned = false;
         }
     }
 
@@ -172,29 +169,56 @@ public final class HistoryReader {
         return ranges.stream().mapToLong(RunRange::length).sum();
     }
 
-    private long translated(Shard shard, LongSupplier read) {
-        ShardHistory history = shard.streams().history();
-        history.refuseFields(access.transaction.hasEffects() && !isPinned);
+    /** @param read has passed nothing to its sink if it misses */
+    private long translated(LongSupplier read) {
         try {
             return read.getAsLong();
         } catch (RunCacheMissException miss) {
-            throw translate(miss.ranges());
-        } finally {
-            history.refuseFields(false);
+            if (!access.transaction.hasEffects()) {
+                throw translate(miss.ranges());
+            }
+            return readBlocking(read, miss.ranges());
         }
     }
 
-    private SynapException translate(List<RunRange> missed) {
-        if (access.transaction.hasEffects()) {
-            return new SynapException(
-                    ErrorCode.NOT_SUPPORTED,
-                    "a transaction or script cannot read sealed events after it has changed something; read them"
-                            + " first");
+    private long readBlocking(LongSupplier read, List<RunRange> missed) {
+        List<RunRange> ranges = new ArrayList<>(missed);
+        for (int attempts = 1; isWithinLimits(ranges, attempts); attempts++) {
+            try (var _ = await(List.copyOf(ranges))) {
+                return read.getAsLong();
+            } catch (RunCacheMissException miss) {
+                ranges.addAll(miss.ranges());
+            }
         }
+        throw tooMuch();
+    }
+
+    private HistoryLoad await(List<RunRange> ranges) {
+        HistoryLoad load = access.history().loadBlocking(ranges, access.transaction);
+        if (!load.isPinned()) {
+            throw load.failure();
+        }
+        return load;
+    }
+
+    private static boolean isWithinLimits(List<RunRange> ranges, int attempts) {
+        // One event can exceed the limit.
+        return attempts <= ATTEMPTS_MAX && (ranges.size() <= 1 || bytes(ranges) <= BYTES_MAX);
+    }
+
+    private static SynapException tooMuch() {
+        return new SynapException(
+                ErrorCode.LIMIT_REACHED,
+                "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
+                        + ATTEMPTS_MAX + " steps; ask for less");
+    }
+
+    private SynapException translate(List<RunRange> missed) {
         HistoryLoad before = loaded;
         SynapException failure = before == null ? null : before.failureOf(missed);
         if (failure != null) {
-            loaded = null;
+            hasFailed = access.isInTransaction();
+            loaded = hasFailed ? before : null;
             return failure;
         }
         List<RunRange> ranges = new ArrayList<>(missed);
@@ -203,12 +227,8 @@ public final class HistoryReader {
             ranges.addAll(before.ranges);
             attempts += before.attempts;
         }
-        // One event can exceed the limit.
-        if (attempts > ATTEMPTS_MAX || (ranges.size() > 1 && bytes(ranges) > BYTES_MAX)) {
-            return new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
-                            + ATTEMPTS_MAX + " steps; ask for less");
+        if (!isWithinLimits(ranges, attempts)) {
+            return tooMuch();
         }
         if (access.transaction.wasPaused) {
             // The client's retry can find them in the cache.
@@ -228,6 +248,7 @@ public final class HistoryReader {
         loaded = load;
         needsLoaded = true;
         hasBegunCommand = false;
+        hasFailed = false;
         try (load) {
             read.run();
         } finally {
@@ -237,6 +258,10 @@ public final class HistoryReader {
 
     /** Only the first command of a repeat is the one that has waited. The others follow it in a pipeline. */
     void beginCommand() {
+        if (hasFailed) {
+            loaded = null;
+            hasFailed = false;
+        }
         needsLoaded &= !hasBegunCommand;
         hasBegunCommand = true;
     }

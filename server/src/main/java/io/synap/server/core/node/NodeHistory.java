@@ -60,6 +60,9 @@ public final class NodeHistory {
     private volatile @Nullable FileRunStore store;
     private volatile long readTimeoutMillis;
 
+    /** The last load for which a transaction has waited in vain. */
+    private volatile @Nullable HistoryLoad overdue;
+
     NodeHistory(DataNode node) {
         this.node = node;
         this.sealer = new RoomSealer(node, this);
@@ -122,6 +125,25 @@ public final class NodeHistory {
 
     HistoryLoad load(List<RunRange> ranges, int attempts) {
         return new HistoryLoad(Objects.requireNonNull(store), ranges, readTimeoutMillis, attempts);
+    }
+
+    /**
+     * Loads ranges while the caller's thread waits. The waits of a transaction share one read timeout. Nobody waits while the disk
+     * still works on a load that has timed out, so a disk that hangs stops the event loops only once.
+     */
+    HistoryLoad loadBlocking(List<RunRange> ranges, ShardTransaction transaction) {
+        HistoryLoad earlier = overdue;
+        long leftMillis = earlier != null && earlier.isReading()
+                ? 0
+                : Math.max(0, readTimeoutMillis - TimeUnit.NANOSECONDS.toMillis(transaction.historyWaitNanos));
+        long began = System.nanoTime();
+        HistoryLoad load = new HistoryLoad(Objects.requireNonNull(store), ranges, leftMillis, 0);
+        var _ = load.ended().toCompletableFuture().join();
+        transaction.historyWaitNanos += System.nanoTime() - began;
+        if (leftMillis > 0 && load.isReading()) {
+            overdue = load;
+        }
+        return load;
     }
 
     public RoomSealer sealer() {
@@ -227,7 +249,8 @@ public final class NodeHistory {
         Shard shard = node.shardOf(operation);
         boolean isDiskFull = !hasDiskSpace();
         boolean isStalled = isStalled(files);
-        if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue()) || access.transaction.hasWritten()) {
+        if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue())
+                || access.transaction.isPastFirstWrite()) {
             return;
         }
         CompletableFuture<Void> next = progress.get();

@@ -159,7 +159,7 @@ public final class ShardAccessor {
     }
 
     /** Names the event of the next operation of this command, for notifications and the change feed. */
-    public void event(KeyspaceEventType next) {
+    public void event(@Nullable KeyspaceEventType next) {
         event = next;
     }
 
@@ -487,7 +487,7 @@ public final class ShardAccessor {
 
     /** Whether notifications of missed keys are subscribed to. */
     public boolean notifiesMisses() {
-        return notifications.wantsMisses();
+        return notifications.wantsMisses() && transaction.dryRun == null;
     }
 
     /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
@@ -808,6 +808,9 @@ public final class ShardAccessor {
 
     private void apply(Shard shard, long operation, OperationResultSink sink) {
         if (isInTransaction()) {
+            if (transaction.dryRun != null) {
+                throw transaction.dryRun.stop(shard, operation);
+            }
             transaction.ensureCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, false);
         } else {

@@ -108,6 +108,9 @@ public final class ShardBatchWriter {
     void applyAll(OperationBatch batch, boolean stays) {
         node.ensureServing();
         access.ensureServed(batch.shards());
+        if (access.transaction.dryRun != null) {
+            throw access.transaction.dryRun.stop();
+        }
         access.markChanged();
         access.transaction().ensureCapacity(batch.count(), batch.bytes());
         try {

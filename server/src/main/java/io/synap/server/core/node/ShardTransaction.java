@@ -23,6 +23,9 @@ public final class ShardTransaction {
     /** The set of all shards. */
     public static final long ANY_SHARD = -1;
 
+    /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
+    public static final int ATOMIC_KEYS_MAX = 1024;
+
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
 
@@ -59,6 +62,13 @@ public final class ShardTransaction {
 
     /** Whether the disk had space at its first write. Then a disk that becomes full does not stop it halfway. */
     boolean hadDiskSpace;
+
+    /** How long its thread has waited for sealed events, see {@link HistoryReader}. */
+    long historyWaitNanos;
+
+    /** Null unless its commands are only being checked. */
+    @Nullable
+    TransactionDryRun dryRun;
 
     /** See {@link #beginStep}. */
     private boolean continuesAfterErrors;
@@ -159,6 +169,16 @@ public final class ShardTransaction {
         return written != 0;
     }
 
+    /** The dry run in progress, during which a handler must have no effect; null if there is none. */
+    public @Nullable TransactionDryRun dryRun() {
+        return dryRun;
+    }
+
+    /** Whether a write is admitted as one that follows others, which must not stop the transaction halfway. */
+    boolean isPastFirstWrite() {
+        return written != 0 || dryRun != null;
+    }
+
     /** Lets the first write overcommit memory like the later ones, because the caller has decided for all of them. */
     public void markAdmitted() {
         isAdmitted = true;
@@ -171,19 +191,23 @@ public final class ShardTransaction {
     }
 
     /**
-     * Notes an error in the present step. If it {@link ErrorCode#isCapacityRefusal}, the writes of later steps get it too. A script
+     * Notes an error in the present step. If it {@link #stopsWrites}, the writes of later steps get it too. A script
      * that catches it can still put back what it has removed.
      *
      * @param ofReceive whether a receive was refused. That loses nothing, and a later acknowledgement can end the cause
      */
     public void noteError(SynapException error, boolean ofReceive) {
-        if (continuesAfterErrors
-                && !ofReceive
-                && refusal == null
-                && error.code().isCapacityRefusal()) {
+        if (continuesAfterErrors && refusal == null && stopsWrites(error.code(), ofReceive)) {
             // A copy, because some subclasses would make the caller repeat the transaction.
             refusal = new SynapException(error.code(), String.valueOf(error.getMessage()));
         }
+    }
+
+    /** Whether a later write could remove what a command with this error has not stored or not returned. */
+    static boolean stopsWrites(ErrorCode error, boolean ofReceive) {
+        return error == ErrorCode.HISTORY_UNAVAILABLE
+                || error == ErrorCode.HISTORY_UNREADABLE
+                || (!ofReceive && error.isCapacityRefusal());
     }
 
     /** Whether a {@link ShardBusyException} repeats it from its start, and nothing is done twice. */
@@ -219,6 +243,7 @@ public final class ShardTransaction {
         isAdmitted = false;
         wasPaused = false;
         hadDiskSpace = false;
+        historyWaitNanos = 0;
         continuesAfterErrors = false;
         refusal = null;
         refusesWrites = false;

@@ -131,7 +131,8 @@ final class WriteAdmissionControl {
      * @throws SynapException DISK_FULL
      */
     void admitRemoval() {
-        if (logCapacity() == LogCapacity.NONE) {
+        // A transaction is one record, and must not stop halfway.
+        if (logCapacity() == LogCapacity.NONE && (transaction == null || !transaction.hasWritten())) {
             throw new SynapException(ErrorCode.DISK_FULL, "no space is left on the disk, not even to log a removal");
         }
     }
@@ -341,7 +342,7 @@ final class WriteAdmissionControl {
             return false;
         }
         if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if (!(transaction.hasWritten() || transaction.isAdmitted || canSealFor(need))
+            if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(need))
                     || (need > 0
                             && budget.overcommitted(-Math.min(free, familiesFree)) + need > OVERCOMMIT_BYTES_MAX)) {
                 return false;

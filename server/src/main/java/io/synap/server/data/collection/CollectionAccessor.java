@@ -34,19 +34,10 @@ public final class CollectionAccessor {
         return random;
     }
 
-    /** The shards of the keys between two arguments, inclusive, for {@link ShardAccessor#begin}. It checks the client's rights on them. */
-    public static long shards(RespCommandContext request, int first, int last) {
-        long shards = 0;
-        for (int i = first; i <= last; i++) {
-            shards |= 1L << HashSlots.shardOf(request.key(i), request.length(i));
-        }
-        return shards;
-    }
-
     /** A handler that runs in a shard transaction with the keys from the first argument to this one. */
     public static RespCommandHandler locked(int lastKey, RespCommandHandler handler) {
         return request -> {
-            request.access().begin(shards(request, 1, lastKey));
+            request.access().begin(request.shardsOf(1, lastKey));
             try {
                 handler.execute(request);
             } finally {

@@ -59,7 +59,7 @@ public final class MultiKeyPop {
             int last,
             long timeoutMillis,
             Pop pop) {
-        request.access().begin(CollectionAccessor.shards(request, first, last));
+        request.access().begin(request.shardsOf(first, last));
         try {
             for (int key = first; key <= last; key++) {
                 long entry = find(request, type, first, key);

@@ -105,7 +105,7 @@ final class RespListPopCommands {
         if (!CollectionAccessor.hasLogSpace(request)) {
             return;
         }
-        request.access().begin(CollectionAccessor.shards(request, 1, 2));
+        request.access().begin(request.shardsOf(1, 2));
         try {
             long source = MultiKeyPop.find(request, LIST, 1, 1);
             if (source != 0) {

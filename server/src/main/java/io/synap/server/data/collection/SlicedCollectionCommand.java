@@ -128,8 +128,8 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         if (destination > 0 && !last && !CollectionAccessor.hasLogSpace(request)) {
             return false;
         }
-        long written = destination == 0 ? 0 : CollectionAccessor.shards(request, destination, destination);
-        request.access().begin(written | CollectionAccessor.shards(request, firstKey, lastKey));
+        long written = destination == 0 ? 0 : request.shardsOf(destination, destination);
+        request.access().begin(written | request.shardsOf(firstKey, lastKey));
         try {
             long[] present = versions(request);
             boolean done = Arrays.equals(versions, present)

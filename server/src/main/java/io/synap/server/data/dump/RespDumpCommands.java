@@ -47,7 +47,7 @@ public final class RespDumpCommands {
             return;
         }
         ShardAccessor access = call.access();
-        long shard = CollectionAccessor.shards(call, 1, 1);
+        long shard = call.shardsOf(1, 1);
         access.begin(shard);
         try {
             ensureReplaceable(call);

@@ -5,7 +5,6 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
@@ -29,7 +28,7 @@ final class KeyHandlers {
     void register(CommandRegistry registry) {
         registry.add(KeyDescriptors.DEL, this::delete)
                 .add(KeyDescriptors.UNLINK, this::delete)
-                .add(KeyDescriptors.MDEL, this::deleteAll)
+                .add(KeyDescriptors.MDEL, batches::delete)
                 .add(KeyDescriptors.EXISTS, this::exists)
                 .add(KeyDescriptors.TOUCH, this::touch)
                 .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.required(call.payload())))
@@ -61,12 +60,6 @@ final class KeyHandlers {
         out.endObject();
     }
 
-    private void deleteAll(CommandCall call) {
-        SlicedReplyWriter deletion = batches.deletion(batches.keys(call));
-        call.holdLaterCommands();
-        call.defer(deletion);
-    }
-
     private void exists(CommandCall call) {
         store.key(call);
         ResultEncoder out = call.out().beginObject();
@@ -76,9 +69,17 @@ final class KeyHandlers {
 
     /** Counts the keys that exist and marks them as used. */
     private void touch(CommandCall call) {
-        Iterable<JsonNode> keys = call.payload().has(KvFields.KEYS)
-                ? batches.keys(call)
-                : List.of(call.payload().any(KvFields.KEY));
+        if (!call.payload().has(KvFields.KEYS)) {
+            touch(call, List.of(call.payload().any(KvFields.KEY)));
+            return;
+        }
+        JsonNode keys = batches.keys(call);
+        if (!batches.atomically(keys, false, () -> touch(call, keys))) {
+            touch(call, keys);
+        }
+    }
+
+    private void touch(CommandCall call, Iterable<JsonNode> keys) {
         ResourceAccessFilter allowed = call.allowed();
         int count = 0;
         for (JsonNode key : keys) {

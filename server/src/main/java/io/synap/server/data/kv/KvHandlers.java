@@ -10,7 +10,6 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -201,17 +200,14 @@ final class KvHandlers {
 
     private void getAll(CommandCall call) {
         JsonNode keys = batches.keys(call);
-        ResultEncoder out = call.out().beginObject().name("values").beginArray();
-        SlicedReplyWriter reading = batches.reading(keys, (target, entry) -> {
+        call.out().beginObject().name("values").beginArray();
+        batches.read(call, keys, (target, entry) -> {
             if (entry == 0) {
                 target.nullValue();
             } else {
                 ValueJsonCodec.natural(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
             }
         });
-        if (!reading.write(out)) {
-            call.defer(reading);
-        }
     }
 
     private void scan(CommandCall call) {
@@ -238,7 +234,10 @@ final class KvHandlers {
                     KvHandlers::writeName,
                     KvHandlers::endNames);
             call.out().beginObject().name("keys").beginArray();
-            call.defer(scan);
+            boolean listsAll = limit == Integer.MAX_VALUE;
+            if (!listsAll || !access.keys().atomicallyIfFew(() -> MultiKeyOperations.readAtOnce(scan, call.out()))) {
+                call.defer(scan);
+            }
             return;
         }
         call.await(KeyspaceScatterGather.scan(access, call.allowed(), filter, cursor, limit), page -> {
@@ -261,7 +260,7 @@ final class KvHandlers {
         Consumer<Long> reply =
                 size -> call.out().beginObject().name("size").number(size).endObject();
         if (store.servesAll()) {
-            reply.accept(replies.keyCount());
+            store.access().keys().atomically(() -> reply.accept(replies.keyCount()));
         } else {
             call.await(KeyspaceScatterGather.count(store.access()), reply);
         }

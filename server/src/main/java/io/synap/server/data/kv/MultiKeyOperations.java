@@ -13,6 +13,8 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -61,8 +63,60 @@ final class MultiKeyOperations {
         return keys;
     }
 
-    /** Reads the keys one after another into an open array, which it ends. The keys are not read at the same moment. */
-    SlicedReplyWriter reading(JsonNode keys, Reader reader) {
+    /** Runs work on keys while their shards are locked. Returns false, and runs nothing, if they are too many for that. */
+    boolean atomically(JsonNode keys, boolean writes, Runnable work) {
+        if (keys.size() > ShardTransaction.ATOMIC_KEYS_MAX) {
+            return false;
+        }
+        long shards = 0;
+        long logBytes = 0;
+        for (JsonNode key : keys) {
+            store.key(key);
+            shards |= 1L << HashSlots.shardOf(store.key.address(), store.key.length());
+            logBytes += OPERATION_OVERHEAD_BYTES + store.key.length();
+        }
+        if (writes) {
+            store.ensureLogCapacity(logBytes);
+        }
+        store.access().begin(shards);
+        try {
+            work.run();
+        } finally {
+            store.access().commit();
+        }
+        return true;
+    }
+
+    /** Reads the keys into the open array of the reply, and ends the reply. */
+    void read(CommandCall call, JsonNode keys, Reader reader) {
+        SlicedReplyWriter reading = reading(keys, reader);
+        // A transaction has locked the shards, and has its own limit for results.
+        if (store.access().isInTransaction() || !atomically(keys, false, () -> readAtOnce(reading, call.out()))) {
+            call.defer(reading);
+        }
+    }
+
+    /** Writes all slices in this turn. The reply counts as memory of requests while it grows, like one that is deferred. */
+    static void readAtOnce(SlicedReplyWriter reading, ResultEncoder out) {
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        long held = 0;
+        try {
+            while (!reading.write(out)) {
+                // The array of an output is up to twice as large as its content.
+                long needed = Math.max(held, 2L * out.size());
+                if (!memory.takeToRead(needed - held, 0)) {
+                    throw needed > memory.bytesMax()
+                            ? new SynapException(ErrorCode.REPLY_TOO_LARGE)
+                            : memory.exhausted();
+                }
+                held = needed;
+            }
+        } finally {
+            memory.release(held);
+        }
+    }
+
+    private SlicedReplyWriter reading(JsonNode keys, Reader reader) {
         return new SlicedReplyWriter() {
             private int next;
 
@@ -90,18 +144,26 @@ final class MultiKeyOperations {
         };
     }
 
-    /**
-     * Deletes the keys one after another, a limited number in a turn of the event loop. If the log is full, it continues
-     * later.
-     */
-    SlicedReplyWriter deletion(JsonNode keys) {
+    /** Deletes the keys of a request, and replies with their number. */
+    void delete(CommandCall call) {
+        JsonNode keys = keys(call);
+        if (!atomically(keys, true, () -> deletion(keys, keys.size()).write(call.out()))) {
+            // A key that is too long refuses the request before its first deletion.
+            keys.forEach(store::key);
+            call.holdLaterCommands();
+            call.defer(deletion(keys, DELETIONS_PER_TURN));
+        }
+    }
+
+    /** Deletes a limited number of the keys in each turn of the event loop. If the log is full, it continues later. */
+    private SlicedReplyWriter deletion(JsonNode keys, int keysPerTurn) {
         return new SlicedReplyWriter() {
             private int next;
             private int deleted;
 
             @Override
             public boolean write(ResultEncoder out) {
-                int end = Math.min(keys.size(), next + DELETIONS_PER_TURN);
+                int end = Math.min(keys.size(), next + keysPerTurn);
                 while (next < end) {
                     store.key(keys.get(next));
                     deleted += store.delete(-1, false) ? 1 : 0;

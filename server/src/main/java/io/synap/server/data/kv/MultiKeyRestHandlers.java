@@ -8,7 +8,6 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.DatabaseParameter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -92,11 +91,8 @@ final class MultiKeyRestHandlers {
 
     private void get(CommandCall call) {
         JsonNode keys = batches.keys(call);
-        ResultEncoder out = ListPagination.begin(call);
-        SlicedReplyWriter reading = batches.reading(keys, this::writeFound);
-        if (!reading.write(out)) {
-            call.defer(reading);
-        }
+        ListPagination.begin(call);
+        batches.read(call, keys, this::writeFound);
     }
 
     private void writeFound(ResultEncoder out, long entry) {

@@ -15,14 +15,19 @@ final class RespDatabaseCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(
-                KeyDescriptors.DBSIZE,
-                call -> call.reply().integer(databases.size(call.allowed().rights())));
+        table.add(KeyDescriptors.DBSIZE, this::size);
         table.add(KeyDescriptors.FLUSHALL, call -> flush(call, 0, EncodedOperation.DATABASES - 1));
         table.add(
                 KeyDescriptors.FLUSHDB,
                 call -> flush(call, call.access().database(), call.access().database()));
         table.add(KeyDescriptors.SWAPDB, this::swap);
+    }
+
+    private void size(RespCommandContext call) {
+        call.access()
+                .keys()
+                .atomically(
+                        () -> call.reply().integer(databases.size(call.allowed().rights())));
     }
 
     private void flush(RespCommandContext call, int first, int last) {

@@ -10,6 +10,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.kv.KeyMoveService.Kind;
 import io.synap.server.data.kv.KeyMoveService.Order;
 import io.synap.server.data.kv.KvService.Move;
@@ -58,8 +59,46 @@ final class RespKeyCommands {
 
     /** Deletes keys; if a key is absent, the room with its name. */
     private void delete(RespCommandContext call) {
+        int keys = call.count() - 1;
+        if (keys == 1) {
+            boolean removed = delete(call, 1);
+            if (!removed) {
+                requireIfRoom(call, 1);
+            }
+            call.reply().integer(removed);
+        } else if (keys <= ShardTransaction.ATOMIC_KEYS_MAX) {
+            deleteAtomically(call, keys);
+        } else {
+            deleteInSlices(call);
+        }
+    }
+
+    private boolean delete(RespCommandContext call, int key) {
+        return kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
+    }
+
+    private void deleteAtomically(RespCommandContext call, int keys) {
+        ShardAccessor access = call.access();
+        access.begin(call.shardsOf(1, keys));
+        try {
+            requireAll(call);
+            // A transaction or script has done this before its first write.
+            if (!call.loop().atomic().isExecuting() && !access.transaction().hasWritten()) {
+                access.rooms().lockExclusiveGroups();
+            }
+            int removed = 0;
+            for (int key = 1; key <= keys; key++) {
+                removed += delete(call, key) ? 1 : 0;
+            }
+            call.reply().integer(removed);
+        } finally {
+            access.commit();
+        }
+    }
+
+    private void deleteInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        if (progress.next() == 1 && call.count() > 2) {
+        if (progress.next() == 1) {
             requireAll(call);
         }
         while (progress.next() < call.count()) {
@@ -67,12 +106,7 @@ final class RespKeyCommands {
             if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
                 return;
             }
-            boolean removed =
-                    kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
-            if (!removed && call.count() == 2) {
-                requireIfRoom(call, key);
-            }
-            progress.addResults(removed ? 1 : 0);
+            progress.addResults(delete(call, key) ? 1 : 0);
         }
         call.reply().integer(progress.total());
     }
@@ -121,6 +155,30 @@ final class RespKeyCommands {
     }
 
     private static void countPresent(RespCommandContext call, boolean use) {
+        int keys = call.count() - 1;
+        if (keys == 1) {
+            call.reply().integer(RespKeyReader.exists(call, 1, use));
+        } else if (keys <= ShardTransaction.ATOMIC_KEYS_MAX) {
+            countAtomically(call, keys, use);
+        } else {
+            countInSlices(call, use);
+        }
+    }
+
+    private static void countAtomically(RespCommandContext call, int keys, boolean use) {
+        call.access().begin(call.shardsOf(1, keys));
+        try {
+            int present = 0;
+            for (int key = 1; key <= keys; key++) {
+                present += RespKeyReader.exists(call, key, use) ? 1 : 0;
+            }
+            call.reply().integer(present);
+        } finally {
+            call.access().commit();
+        }
+    }
+
+    private static void countInSlices(RespCommandContext call, boolean use) {
         SlicedCommandProgress progress = call.progress();
         while (progress.next() < call.count()) {
             if (call.isSliceOver(1)) {

@@ -17,8 +17,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * KEYS, executed in slices so that other commands can run in between. The client gets one reply at the end. Confined to one
- * event loop.
+ * KEYS. On a large database it is executed in slices, so that other commands can run in between. The client gets one reply at the
+ * end. Confined to one event loop.
  */
 final class RespKeysCommand {
     private static final int STEP_KEYS = 256;
@@ -47,18 +47,22 @@ final class RespKeysCommand {
 
     static void execute(RespCommandContext call) {
         RespKeysCommand keys = new RespKeysCommand(call);
-        if (!call.isAtomic()) {
+        if (call.isAtomic()) {
+            keys.readAtOnce(call);
+        } else if (!call.access().keys().atomicallyIfFew(() -> keys.readAtOnce(call))) {
             keys.suspension = keys.connection.suspend();
             keys.loop.eventLoop().execute(keys::slice);
-            return;
         }
+    }
+
+    private void readAtOnce(RespCommandContext call) {
         try {
             do {
-                keys.cursor = call.access().keys().scan(keys.cursor, STEP_KEYS, keys.collector, keys.collector::room);
-            } while (keys.cursor != 0);
-            keys.write(call.reply());
+                cursor = call.access().keys().scan(cursor, STEP_KEYS, collector, collector::room);
+            } while (cursor != 0);
+            write(call.reply());
         } finally {
-            keys.gathered.discard();
+            gathered.discard();
         }
     }
 

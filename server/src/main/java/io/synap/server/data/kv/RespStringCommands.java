@@ -8,6 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SlicedCommandProgress;
@@ -15,8 +16,6 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** Commands that read and change values, except SET. Confined to one event loop. */
 final class RespStringCommands {
-    /** Maximum number of keys that MGET reads at the same moment, since it locks their shards. */
-    private static final int ATOMIC_KEYS_MAX = 1024;
 
     private final KvService kv;
     private final OldValueReplyWriter result;
@@ -60,17 +59,13 @@ final class RespStringCommands {
 
     private static void getAll(RespCommandContext call) {
         int keys = call.count() - 1;
-        if (keys > ATOMIC_KEYS_MAX) {
+        if (keys > ShardTransaction.ATOMIC_KEYS_MAX) {
             getMany(call);
             return;
         }
         call.reply().array(keys);
-        long shards = 0;
-        for (int i = 1; i <= keys; i++) {
-            shards |= 1L << HashSlots.shardOf(call.key(i), call.length(i));
-        }
         ShardAccessor access = call.access();
-        access.begin(shards);
+        access.begin(call.shardsOf(1, keys));
         try {
             for (int i = 1; i <= keys; i++) {
                 valueOrNull(call, i, access.findLocked(call.key(i), call.length(i)), call.reply());

@@ -178,6 +178,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private void publish(RespCommandContext call, boolean sharded) {
         call.requirePublish(false);
+        if (call.access().transaction().dryRun() != null) {
+            hub.checkChannel(call.length(1));
+            hub.checkPayload(call.length(2));
+            return;
+        }
         if (unsent > 0 || call.access().isInTransaction()) {
             publishLater(call, sharded);
             return;

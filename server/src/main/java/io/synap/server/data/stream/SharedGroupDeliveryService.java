@@ -68,20 +68,19 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Executes several reads or claims. If one of their rooms has history, that is one transaction, which waits for all sealed events
-     * before its first change.
+     * Executes several reads or claims as one transaction, which waits for all sealed events before its first change.
      *
      * @param plan makes the same calls as the work; they change nothing, and have no outcome
      */
     public void together(List<byte[]> rooms, Runnable plan, Runnable work) {
-        if (rooms.stream().noneMatch(this::hasHistory)) {
-            work.run();
-            return;
-        }
         access.begin(
                 rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
         try {
-            access.historyReader().together(() -> plan(plan), work);
+            if (rooms.stream().anyMatch(this::hasHistory)) {
+                access.historyReader().together(() -> plan(plan), work);
+            } else {
+                work.run();
+            }
         } finally {
             access.commit();
         }
@@ -91,10 +90,8 @@ public final class SharedGroupDeliveryService {
         try {
             StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
             RoomConsumerGroups groups = room == null ? null : room.groups();
-            // The room can be sealed before the next operation, and dead letters can refer to runs.
-            return room != null
-                    && groups != null
-                    && (room.config().memoryBytes() > 0 || room.sealedLength() > 0 || groups.keepsEvents());
+            // Dead letters can refer to runs.
+            return room != null && groups != null && (room.sealedLength() > 0 || groups.keepsEvents());
         } finally {
             access.close();
         }

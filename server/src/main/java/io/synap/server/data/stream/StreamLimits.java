@@ -47,12 +47,17 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      * @throws SynapException LIMIT_REACHED
      */
     public void ensureRoom(StorageEngine engine) {
+        ensureRooms(engine, 1);
+    }
+
+    /** As {@link #ensureRoom}, for several rooms. */
+    public void ensureRooms(StorageEngine engine, int added) {
         RetainedHeapLimit.check();
         long rooms = 0;
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             rooms += engine.shard(i).streams().roomCount();
         }
-        if (rooms >= roomsMax) {
+        if (rooms + added > roomsMax) {
             throw LimitHitCounter.ROOMS.refuses(
                     new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
         }

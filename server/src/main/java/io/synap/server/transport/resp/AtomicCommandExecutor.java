@@ -9,7 +9,9 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.key.RespKeyArguments;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,8 +99,45 @@ public final class AtomicCommandExecutor {
         }
     }
 
+    /**
+     * Passes a queued command to a dry run. It leaves no reply, and is not counted, tracked or monitored. SELECT takes effect.
+     *
+     * @throws SynapException as {@link TransactionDryRun#check}
+     */
+    void check(RespCaller caller, RespArguments arguments, TransactionDryRun dryRun) {
+        RespCommandEntry command = Objects.requireNonNull(loop.commands().find(arguments));
+        CommandSpec spec = command.spec();
+        var _ = RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (none, words, key) -> {
+            dryRun.uses(spec, words.address(key), words.length(key));
+            return none;
+        });
+        if (TransactionDryRun.needsCheck(access, spec, arguments.bytesFrom(1))
+                || spec.redisName().equals("SELECT")) {
+            var _ = dryRun.check(spec, () -> runWithoutReply(caller, command, arguments));
+        }
+        dryRun.next(spec);
+    }
+
+    private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+        RespCommandContext call = enter();
+        String enclosing = caller.client().lastCommand();
+        int errors = reply.errors();
+        reply.enter();
+        try {
+            call.begin(caller, arguments, command);
+            reply.beginCommand();
+            call.handle(command);
+        } finally {
+            reply.unbound();
+            reply.rewind();
+            reply.leave();
+            reply.errors(errors);
+            leave(call, caller.client(), enclosing);
+        }
+    }
+
     /** Whether a command of a transaction or a script is being executed. */
-    boolean isExecuting() {
+    public boolean isExecuting() {
         return depth > 0;
     }
 
@@ -123,10 +162,7 @@ public final class AtomicCommandExecutor {
 
     private boolean run(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         boolean fits = true;
-        if (depth == calls.size()) {
-            calls.add(loop.call().nested());
-        }
-        RespCommandContext call = calls.get(depth++);
+        RespCommandContext call = enter();
         RespClientState client = caller.client();
         String enclosing = client.lastCommand();
         int errors = reply.errors();
@@ -157,16 +193,27 @@ public final class AtomicCommandExecutor {
             reply.rewind();
             reply.error(ErrorCode.INTERNAL);
         } finally {
-            depth--;
-            client.executing(enclosing);
-            SlicedCommandProgress progress = call.takeProgress();
-            if (progress != null) {
-                progress.end();
-            }
+            leave(call, client, enclosing);
         }
         call.count(command, reply.errors() != errors);
         reply.errors(errors);
         return fits;
+    }
+
+    private RespCommandContext enter() {
+        if (depth == calls.size()) {
+            calls.add(loop.call().nested());
+        }
+        return calls.get(depth++);
+    }
+
+    private void leave(RespCommandContext call, RespClientState client, String enclosing) {
+        depth--;
+        client.executing(enclosing);
+        SlicedCommandProgress progress = call.takeProgress();
+        if (progress != null) {
+            progress.end();
+        }
     }
 
     /** Whether a command can change something that is not in a shard, such as its connection. */

@@ -11,6 +11,7 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.TransactionAdmission;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
@@ -52,6 +53,9 @@ public final class MultiExecTransaction {
     private boolean usesAll;
     private boolean publishes;
     private boolean failed;
+
+    /** Whether a command can be refused after another one has changed something. */
+    private boolean needsDryRun;
 
     int count() {
         return count;
@@ -115,7 +119,8 @@ public final class MultiExecTransaction {
             return;
         }
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
-        admission.add(spec, size);
+        admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
+        needsDryRun = needsDryRun || (changes() && TransactionDryRun.needsCheck(call.access(), spec, size));
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
@@ -171,6 +176,9 @@ public final class MultiExecTransaction {
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {
+                if (needsDryRun) {
+                    checkAll(call);
+                }
                 executeAll(call);
             }
         } catch (HistoryMissException miss) {
@@ -183,13 +191,38 @@ public final class MultiExecTransaction {
         }
     }
 
+    /** @throws SynapException as {@link TransactionDryRun#check} */
+    private void checkAll(RespCommandContext call) {
+        int database = call.caller().client().database();
+        long limit = call.reply().limit();
+        RespArguments arguments = new RespArguments();
+        call.reply().limit(replyBytesMax(call));
+        try (var dryRun = new TransactionDryRun(call.access())) {
+            for (ByteBuf chunk : chunks) {
+                long at = DirectBufferAddresses.of(chunk);
+                for (long end = at + chunk.writerIndex(); at < end; ) {
+                    at = read(at, arguments);
+                    call.loop().atomic().check(call.caller(), arguments, dryRun);
+                }
+            }
+        } finally {
+            call.caller().client().select(database);
+            call.access().select(database);
+            call.reply().limit(limit);
+        }
+    }
+
+    private long replyBytesMax(RespCommandContext call) {
+        long limit = call.reply().limit();
+        return changes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
+    }
+
     /** After a reply that is too large no command is executed, because it could remove what that reply has. */
     private void executeAll(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
         long limit = reply.limit();
         long before = reply.memory();
-        long allowed =
-                changes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
+        long allowed = replyBytesMax(call);
         String refusal = null;
         RespArguments arguments = new RespArguments();
         reply.unbound();

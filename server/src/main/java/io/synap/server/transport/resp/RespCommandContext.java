@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -256,6 +257,15 @@ public final class RespCommandContext {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
         return arguments.address(index);
+    }
+
+    /** The shards of the names between two arguments, inclusive; bit i is shard i. It checks each name as {@link #key} does. */
+    public long shardsOf(int first, int last) {
+        long shards = 0;
+        for (int i = first; i <= last; i++) {
+            shards |= 1L << HashSlots.shardOf(key(i), length(i));
+        }
+        return shards;
     }
 
     /** @throws SynapException NO_PERMISSION if the client may not read this key, which need not be an argument */

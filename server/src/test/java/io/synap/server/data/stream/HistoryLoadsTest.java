@@ -88,15 +88,21 @@ class HistoryLoadsTest extends SealedRoomFixture {
 
     @Test
     void roomThatIsReplacedDuringALoadGivesNoEventsOfTheOtherOne() throws Exception {
+        UncachedHistoryServer.append(server.connect(), "r", EVENTS, 2 * EVENTS);
+        UncachedHistoryServer.awaitSealed(server.node());
         server.call("XADD other 5-0 data other");
         RespClient range;
+        RespClient shortRange;
         JsonWebSocketClient subscriber = server.socket();
         try (var stall = server.stall()) {
             range = server.send("XRANGE r - +");
             stall.awaitLoad();
+            shortRange = server.send("XRANGE r - + COUNT 1000");
             subscriber.ask("stream.subscribe", "{'room':'r','from':'first'}");
             server.call("RENAME other r");
         }
+        // A short read is atomic, so it starts again and sees only the other room.
+        assertThat(shortRange.receive()).hasToString("[[5-0, [data, other]]]");
         assertThat(range.receive()).isEqualTo(List.of());
         assertThat(subscriber.next().path("type").asText()).isEqualTo("deleted");
     }

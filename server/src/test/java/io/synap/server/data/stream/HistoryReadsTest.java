@@ -27,12 +27,16 @@ import org.junit.jupiter.api.io.TempDir;
 /** Sealed events in transactions, in commands on whole rooms, and beside other clients. */
 class HistoryReadsTest extends SealedRoomFixture {
     private static List<?> exec(String... commands) throws IOException {
+        return list(queued(commands).call("EXEC"));
+    }
+
+    private static RespClient queued(String... commands) throws IOException {
         RespClient client = server.connect();
         client.call("MULTI");
         for (String each : commands) {
             assertThat(client.call(each.split(" ", -1))).isEqualTo("QUEUED");
         }
-        return list(client.call("EXEC"));
+        return client;
     }
 
     @Test
@@ -53,20 +57,90 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionRefusesSealedEventsAfterAChangeWhateverTheCacheHolds() throws IOException {
-        server.store().change(new RunStoreOptions(8 << 20, 0));
-        try {
-            server.call("XRANGE r - +");
-            for (String change : List.of("INCR n", "PUBLISH channel message", "CLIENT SETNAME name")) {
-                List<?> replies = exec(change, "XRANGE r - + COUNT 1", "XREVRANGE r + - COUNT 1");
-                assertThat(error(replies.get(1))).contains("cannot read sealed events after");
-                assertThat(replies.get(2)).isEqualTo(entries(EVENTS - 1, EVENTS));
+    void transactionsAndScriptsReadSealedEventsAfterAChange() throws IOException {
+        for (String change : List.of("INCR n", "PUBLISH channel message", "CLIENT SETNAME name")) {
+            assertThat(exec(change, "XRANGE r - +").getLast()).isEqualTo(entries(0, EVENTS));
+        }
+        assertThat(server.eval("redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '-', '+')"))
+                .isEqualTo(entries(0, EVENTS));
+        assertThat(server.call("GET n")).isEqualTo("2");
+
+        // No dry run can foresee these reads.
+        List<?> replies = exec(
+                "RENAME r s",
+                "XGROUP CREATE s g 0",
+                "XREADGROUP GROUP g c COUNT 9 STREAMS s >",
+                "XCLAIM s g d 0 1 2",
+                "XRANGE s - +",
+                "DEL s");
+        assertThat(replies)
+                .isEqualTo(List.of(
+                        "OK", "OK", List.of(List.of("s", entries(0, 9))), entries(0, 2), entries(0, EVENTS), 1L));
+    }
+
+    @Test
+    void transactionWaitsForSealedEventsBeforeItsFirstChangeAndWithoutLocks() throws IOException {
+        server.call("MOVE r 1");
+        RespClient client = queued("INCR n", "SELECT 1", "XRANGE r - +", "XTRIM r MAXLEN 0");
+        try (var stall = server.stall()) {
+            client.send("EXEC");
+            client.flush();
+            stall.awaitLoad();
+            assertThat(server.call("GET n")).isNull();
+        }
+        assertThat(client.receive()).isEqualTo(List.of(1L, "OK", entries(0, EVENTS), (long) EVENTS));
+        assertThat(server.call("GET n")).isEqualTo("1");
+    }
+
+    @Test
+    void transactionChangesNothingIfItsSealedEventsCannotBeRead() throws IOException {
+        server.call("XGROUP CREATE r g 0");
+        server.call("XREADGROUP GROUP g c COUNT 1 STREAMS r >");
+        server.fill("other", EVENTS);
+        try (var _ = server.stall()) {
+            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            for (String read : List.of(
+                    "XRANGE r - +",
+                    "XREVRANGE r + -",
+                    "XREAD STREAMS r 0",
+                    "XREADGROUP GROUP g c STREAMS r >",
+                    "XCLAIM r g d 0 1",
+                    "XAUTOCLAIM r g d 0 0",
+                    "XINFO STREAM r",
+                    "SREAD r s 0",
+                    "DUMP r")) {
+                assertThat(queued("INCR n", read, "DEL r").call("EXEC"))
+                        .as(read)
+                        .asString()
+                        .contains("EXECABORT", "HISTORYUNREADABLE");
+                assertThat(exec(read, "DEL r"))
+                        .as(read)
+                        .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
+                assertThat(server.ask("POST /transactions {'commands':[{'command':'kv.incr','payload':{'key':'n'}},"
+                                        + "{'command':'redis.call','payload':{'args':['" + read.replace(" ", "','")
+                                        + "']}}]}")
+                                .toString())
+                        .contains("HISTORY_UNREADABLE");
+                assertThat(server.call("GET n")).as(read).isNull();
             }
-            assertThat(error(server.eval("redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '1', '1')")))
-                    .contains("cannot read sealed events after");
-            assertThat(server.call("GET n")).isEqualTo("2");
-        } finally {
-            UncachedHistoryServer.dropCache(server.node());
+            assertThat(exec("XRANGE r - +", "XRANGE other - +", "DEL r"))
+                    .allMatch(reply -> error(reply).startsWith("HISTORYUNREADABLE"));
+        }
+        assertThat(server.call("XLEN r")).isEqualTo((long) EVENTS);
+    }
+
+    @Test
+    void diskThatHangsHoldsUpOnlyTheFirstScript(@TempDir Path folder) throws IOException {
+        String script = "redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '1', '1')";
+        try (var own = new UncachedHistoryServer(folder)) {
+            own.fill("r", EVENTS);
+            try (var _ = own.stall()) {
+                for (long timeoutMillis : new long[] {1, 600_000}) {
+                    own.node().history().readTimeout(timeoutMillis);
+                    assertThat(error(own.eval(script))).startsWith("HISTORYUNAVAILABLE");
+                }
+            }
+            Eventually.holds(() -> entries(0, 1).equals(own.eval(script)));
         }
     }
 

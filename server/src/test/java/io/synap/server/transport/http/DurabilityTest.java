@@ -10,6 +10,7 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.mcp.McpClient;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -116,7 +117,8 @@ final class DurabilityTest {
             try {
                 writer.command("kv.set", "{'key':'a','value':'unsynced'}");
                 Eventually.until(() -> kept.log().appended() > kept.log().synced());
-                reader.commands("kv.mget", "{'keys':['a','b','c','d']}", "kv.get", "{'key':'absent'}");
+                String keys = "'a','b','c','d'" + ",'absent'".repeat(ShardTransaction.ATOMIC_KEYS_MAX);
+                reader.commands("kv.mget", "{'keys':[" + keys + "]}", "kv.get", "{'key':'absent'}");
                 assertThat(reader.readText()).contains("'request_id':'kv.get'");
             } finally {
                 syncs.release();

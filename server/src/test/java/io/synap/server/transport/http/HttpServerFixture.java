@@ -91,7 +91,7 @@ final class HttpServerFixture implements AutoCloseable {
 
     static final HttpLimits LIMITS = timeouts(NEVER_MILLIS, NEVER_MILLIS);
 
-    static final CommandLimits CALL_LIMITS = new CommandLimits(2_000, 60_000, 1_000, 1_000, 32 * 1024 * 1024);
+    static final CommandLimits CALL_LIMITS = new CommandLimits(2_000, 60_000, 1_100, 1_000, 32 * 1024 * 1024);
 
     static final QueueLimits QUEUE_LIMITS = new QueueLimits(64 * 1024, 100);
     static final TopicLimits TOPIC_LIMITS = new TopicLimits(64, 200, 40, 5);

@@ -6,7 +6,6 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.core.notify.KeyspaceEventType;
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 
@@ -103,7 +102,7 @@ final class RespBitFieldCommands {
         }
         event = KeyspaceEventType.SETBIT;
         overflow = Overflow.WRAP;
-        request.access().begin(CollectionAccessor.shards(request, 1, 1));
+        request.access().begin(request.shardsOf(1, 1));
         try {
             long entry = writes ? StringValueAccessor.find(request, 1) : StringValueAccessor.read(request, 1);
             // The string grows first, because only that can be refused.

@@ -77,7 +77,7 @@ final class RespBitOpCommand implements ResumableCommand {
             advance();
             return false;
         }
-        request.access().begin(CollectionAccessor.shards(request, DESTINATION, request.count() - 1));
+        request.access().begin(request.shardsOf(DESTINATION, request.count() - 1));
         try {
             boolean isFirst = versions.length == 0;
             long[] entries = new long[request.count() - FIRST_SOURCE];

@@ -3,7 +3,6 @@ package io.synap.server.data.collection.bits;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.ResumableCommand;
@@ -63,7 +62,7 @@ final class RespBitScanCommand implements ResumableCommand {
     }
 
     private void start(RespCommandContext request) {
-        request.access().begin(CollectionAccessor.shards(request, 1, 1));
+        request.access().begin(request.shardsOf(1, 1));
         try {
             long entry = StringValueAccessor.read(request, 1);
             result = wanted == COUNT || (entry == 0 && wanted == 0) ? 0 : -1;

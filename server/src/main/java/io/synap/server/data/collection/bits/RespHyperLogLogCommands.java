@@ -1,7 +1,6 @@
 package io.synap.server.data.collection.bits;
 
 import io.synap.server.core.notify.KeyspaceEventType;
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 import java.util.Arrays;
 
@@ -89,7 +88,7 @@ final class RespHyperLogLogCommands {
 
     private static void begin(RespCommandContext request) {
         RespBitmapFamily.ensureFewKeys(request.count() - 1);
-        request.access().begin(CollectionAccessor.shards(request, 1, request.count() - 1));
+        request.access().begin(request.shardsOf(1, request.count() - 1));
     }
 
     /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */

@@ -4,7 +4,6 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
@@ -46,7 +45,7 @@ final class RespLcsCommand {
     }
 
     private void read(RespCommandContext request) {
-        request.access().begin(CollectionAccessor.shards(request, 1, 2));
+        request.access().begin(request.shardsOf(1, 2));
         try {
             long first = find(request, 1);
             long second = find(request, 2);

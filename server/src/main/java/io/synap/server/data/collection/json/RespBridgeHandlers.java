@@ -126,7 +126,9 @@ public final class RespBridgeHandlers {
                 ConnectionState.DEFAULT,
                 session(spec));
         BiConsumer<ResultEncoder, RespReplyTree> writer = (out, value) -> {
-            counts.count(row);
+            if (access.transaction().dryRun() == null) {
+                counts.count(row);
+            }
             if (value.isNull() && mustExist) {
                 throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key, or no such item in it");
             }

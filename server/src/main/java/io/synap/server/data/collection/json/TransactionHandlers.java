@@ -16,6 +16,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
+import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.command.TransactionAdmission;
 import io.synap.server.core.dispatch.CommandCall;
@@ -28,6 +29,7 @@ import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.node.ShardTransaction;
+import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -271,6 +273,7 @@ final class TransactionHandlers {
             out.beginObject().name("success").flag(unchanged);
             if (unchanged) {
                 admit(planned);
+                checkAll(call, planned);
                 out.name("results").beginArray();
                 Set<Bytes> unread = new HashSet<>();
                 planned.forEach(each -> execute(call, each, out, unread));
@@ -287,9 +290,43 @@ final class TransactionHandlers {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         TransactionAdmission admission = new TransactionAdmission();
-        planned.forEach(each -> admission.add(each.effective(), each.bytes()));
+        planned.forEach(each ->
+                admission.add(each.effective(), each.bytes(), each.names().size()));
         admission.check(access);
         admission.prepare(access);
+    }
+
+    /** @throws SynapException as {@link TransactionDryRun#check} */
+    private void checkAll(CommandCall call, List<PlannedStep> planned) {
+        if (planned.stream()
+                .dropWhile(each -> !TransactionDryRun.changes(each.effective()))
+                .skip(1)
+                .noneMatch(this::needsCheck)) {
+            return;
+        }
+        JsonResultEncoder results = new JsonResultEncoder(256);
+        results.beginArray();
+        try (var dryRun = new TransactionDryRun(access)) {
+            for (PlannedStep each : planned) {
+                CommandSpec spec = each.effective();
+                each.names().forEach(name -> dryRun.uses(spec, scratch.set(name).address(), name.length));
+                int size = results.size();
+                if (needsCheck(each) && !dryRun.check(spec, () -> handle(call, each, results))) {
+                    results.truncate(size);
+                }
+                dryRun.next(spec);
+            }
+        }
+    }
+
+    private boolean needsCheck(PlannedStep step) {
+        CommandSpec spec = step.effective();
+        boolean hasResult = TransactionDryRun.canCheck(spec) && (!spec.writes() || spec.returnsData());
+        // A character has up to three bytes. Jobs record a refused message as a failed run, so their queues reply for
+        // each command.
+        return (hasResult || TransactionDryRun.needsCheck(access, spec, 3 * step.bytes()))
+                && !(spec.domain() == PermissionDomain.QUEUE
+                        && step.names().stream().anyMatch(InternalQueues::isInternal));
     }
 
     /**
@@ -300,22 +337,16 @@ final class TransactionHandlers {
      */
     private void execute(CommandCall call, PlannedStep planned, JsonResultEncoder out, Set<Bytes> unread) {
         CommandSpec spec = planned.command().spec();
-        ResourceAccessFilter allowed =
-                ResourceAccessFilter.of(spec, call.identity().rights());
-        TransactionStepCall step = new TransactionStepCall(
-                call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         int size = out.size();
         access.transaction().beginStep();
         try {
-            if (!hasSpaceForResult(planned, size)
-                    || (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains))) {
+            if (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains)) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
                 access.ensureTransactionCapacity();
             }
-            planned.command().handler().handle(step);
-            step.ensureCapacity(0);
+            handle(call, planned, out);
         } catch (HistoryMissException miss) {
             throw miss;
         } catch (SynapException wrong) {
@@ -331,6 +362,19 @@ final class TransactionHandlers {
                 planned.names().forEach(name -> unread.add(Bytes.of(name)));
             }
         }
+    }
+
+    private void handle(CommandCall call, PlannedStep planned, JsonResultEncoder out) {
+        if (!hasSpaceForResult(planned, out.size())) {
+            throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
+        }
+        CommandSpec spec = planned.command().spec();
+        ResourceAccessFilter allowed =
+                ResourceAccessFilter.of(spec, call.identity().rights());
+        TransactionStepCall step = new TransactionStepCall(
+                call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
+        planned.command().handler().handle(step);
+        step.ensureCapacity(0);
     }
 
     /** False for a write that returns data if the results, which have this size so far, would exceed their limit. */

@@ -33,7 +33,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
 
     static void execute(CollectionAccessor keys, RespCommandContext request, GeoQuery.Form form) {
         GeoQuery query;
-        request.access().begin(CollectionAccessor.shards(request, form.source, form.source));
+        request.access().begin(request.shardsOf(form.source, form.source));
         try {
             query = new GeoQuery(request, form, keys.open(request, form.source, SORTED_SET));
         } finally {

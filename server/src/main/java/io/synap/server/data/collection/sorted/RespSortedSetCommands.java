@@ -170,7 +170,7 @@ public final class RespSortedSetCommands {
         int length = request.length(at + 1);
         // The reply shows the score.
         request.requireReadable(request.argument(1));
-        request.access().begin(CollectionAccessor.shards(request, 1, 1));
+        request.access().begin(request.shardsOf(1, 1));
         try {
             CollectionCursor items = keys.open(request, 1, SORTED_SET);
             boolean exists = items.find(member, length);

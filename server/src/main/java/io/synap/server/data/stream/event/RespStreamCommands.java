@@ -60,6 +60,10 @@ public final class RespStreamCommands {
         if (options.hasId && options.id.kind() == EventId.Kind.EXPLICIT && options.id.isZero()) {
             throw new SynapException(ErrorCode.EVENT_ID_ZERO);
         }
+        if (call.access().transaction().dryRun() != null) {
+            checkAdd(call, idAt);
+            return;
+        }
         // Rooms nearly always exist, so the limit of rooms is checked only when one is missing.
         OperationOutcome outcome = append(call, idAt, false);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND && !options.existingOnly) {
@@ -74,7 +78,21 @@ public final class RespStreamCommands {
         }
     }
 
+    /** A dry run applies no operation, so no outcome tells it that the room is missing. */
+    private void checkAdd(RespCommandContext call, int idAt) {
+        encode(call, idAt, false);
+        if (!options.existingOnly && !reader.exists(call.nameAt(1))) {
+            var _ = reader.creating(call, 1, () -> append(call, idAt, true));
+        }
+        call.reply().nullBulk();
+    }
+
     private OperationOutcome append(RespCommandContext call, int idAt, boolean create) {
+        encode(call, idAt, create);
+        return rooms.append(added);
+    }
+
+    private void encode(RespCommandContext call, int idAt, boolean create) {
         rooms.beginAppend(call.nameAt(1), create);
         if (options.trims()) {
             rooms.trimming(options.trim());
@@ -87,7 +105,6 @@ public final class RespStreamCommands {
         for (int i = idAt + 1; i < call.count(); i += 2) {
             rooms.field(call.argument(i), call.argument(i + 1));
         }
-        return rooms.append(added);
     }
 
     private void keepId(long event) {
@@ -115,6 +132,16 @@ public final class RespStreamCommands {
             }
             count = Math.max(0, call.integer(i + 1));
         }
+        call.access().begin(call.shardsOf(1, 1));
+        try {
+            range(call, back, count);
+        } finally {
+            call.access().commit();
+        }
+    }
+
+    /** @param count -1 for all events */
+    private void range(RespCommandContext call, boolean back, long count) {
         SlicedStreamRead rest = null;
         RespReplyEncoder reply = call.reply();
         StreamRoom room = reader.openToRead(call.nameAt(1));
@@ -131,7 +158,7 @@ public final class RespStreamCommands {
             reader.close();
         }
         if (rest != null) {
-            rest.start();
+            rest.start(call);
         }
     }
 

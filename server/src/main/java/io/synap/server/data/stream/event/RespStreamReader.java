@@ -13,6 +13,7 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.node.HistoryReader;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -123,7 +124,8 @@ public final class RespStreamReader {
             if (exists(call.nameAt(room))) {
                 return write.get();
             }
-            limits.ensureRoom(call.loop().node().engine());
+            TransactionDryRun dryRun = access.transaction().dryRun();
+            limits.ensureRooms(call.loop().node().engine(), dryRun == null ? 1 : dryRun.createsRoom(call.nameAt(room)));
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
                 var _ = rooms.configure(call.nameAt(room), Mode.CREATE, defaults);

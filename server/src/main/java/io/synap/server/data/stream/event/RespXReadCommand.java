@@ -53,11 +53,18 @@ public final class RespXReadCommand {
 
     private void read(RespCommandContext call) {
         options.read(call, false);
-        Request request = request(call);
-        if (!answer(call, request)) {
-            request.countMax = Math.min(request.countMax, COUNT_AFTER_WAIT);
-            options.await(call, request.names, (reply, last) -> answerWaiting(reply, request, last));
+        Request request;
+        call.access().begin(options.shards(call));
+        try {
+            request = request(call);
+            if (answer(call, request)) {
+                return;
+            }
+        } finally {
+            call.access().commit();
         }
+        request.countMax = Math.min(request.countMax, COUNT_AFTER_WAIT);
+        options.await(call, request.names, (reply, last) -> answerWaiting(reply, request, last));
     }
 
     private Request request(RespCommandContext call) {
@@ -123,7 +130,7 @@ public final class RespXReadCommand {
             }
         }
         if (all != null) {
-            all.start();
+            all.start(call);
         }
         return all != null;
     }

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.event;
 
+import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.HistoryMissException;
@@ -19,12 +20,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads many events in slices and sends them as one reply. The event loop serves other connections between two slices; events
- * that are removed during that time are missing in the reply. Confined to one event loop.
+ * that are removed during that time are missing in the reply. A short read is not sliced, so it is atomic.
+ * Confined to one event loop.
  */
 final class SlicedStreamRead {
     private static final int SLICE_EVENTS = 128;
     private static final long SLICE_BYTES = 64 * 1024;
     private static final int TRANSACTION_SLICE_FACTOR = 64;
+
+    private static final int ATOMIC_EVENTS_MAX = 1024;
+    private static final long ATOMIC_BYTES_MAX = 2L << 20;
+
+    /** What each separate range of sealed events counts in addition, because a read that misses it starts again. */
+    private static final long SEALED_RANGE_BYTES = 64 * 1024;
 
     /** Shorter than other slices, because a consumer of history sends such reads for hours. */
     private static final long HISTORY_TURN_NANOS = EventLoopTimeSlices.SLICE_NANOS / 20;
@@ -65,6 +73,11 @@ final class SlicedStreamRead {
     private long nanos;
     private int position;
     private long memory;
+
+    // The events of all parts. They are counted only until the read is known to be long.
+    private int events;
+    private long fieldBytes;
+
     /** The log position that must be synced before the reply is sent. */
     private long awaited;
 
@@ -83,14 +96,35 @@ final class SlicedStreamRead {
         if (room.sealedLength() > 0) {
             turnNanos = HISTORY_TURN_NANOS;
         }
+        measure(room, back, first, last, most);
         return this;
     }
 
+    private void measure(StreamRoom room, boolean back, long first, long last, long most) {
+        long offset = first;
+        long adjacent = -1;
+        for (long left = most;
+                left > 0 && offset >= 0 && (back ? offset >= last : offset <= last) && isShort();
+                left--) {
+            long event = room.event(offset);
+            boolean beginsRange = offset != adjacent && StoredStreamEvent.isSealed(event);
+            events++;
+            fieldBytes += StoredStreamEvent.fieldsLength(event) + (beginsRange ? SEALED_RANGE_BYTES : 0);
+            adjacent = back ? offset - 1 : offset + 1;
+            offset = back ? room.floor(adjacent) : room.ceiling(adjacent);
+        }
+    }
+
+    private boolean isShort() {
+        return events <= ATOMIC_EVENTS_MAX && fieldBytes <= ATOMIC_BYTES_MAX;
+    }
+
     /**
-     * Suspends the connection until the reply is sent; in a shard transaction it replies at once. No shard may be open.
+     * Replies at once if the read is short or the command is atomic, and otherwise suspends the connection until the reply is sent. The
+     * caller's shard transaction has held the rooms since {@link #add}. No shard may be open.
      */
-    void start() {
-        if (loop.access().isInTransaction()) {
+    void start(RespCommandContext call) {
+        if (call.isAtomic() || isShort()) {
             readAtOnce();
             return;
         }

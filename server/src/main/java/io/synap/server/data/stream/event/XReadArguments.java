@@ -64,6 +64,11 @@ public final class XReadArguments {
         }
     }
 
+    /** The shards of the rooms; bit i is shard i. */
+    public long shards(RespCommandContext call) {
+        return call.shardsOf(firstRoom, firstRoom + rooms - 1);
+    }
+
     /** Whether the command has the option BLOCK. */
     public boolean blocks() {
         return timeoutMillis >= 0;

@@ -5,6 +5,7 @@ import io.synap.engine.stream.PendingStreamEntry;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamReader;
@@ -61,7 +62,8 @@ final class RespPendingListCommand implements ResumableCommand {
             long now = call.access().now();
             next = from < 0 || (consumer != 0 && only == null)
                     ? -1
-                    : group.visitPending(only, from, ITEMS, pending -> visit(group, pending, now));
+                    : group.visitPending(
+                            only, from, ShardTransaction.ATOMIC_KEYS_MAX, pending -> visit(group, pending, now));
         } finally {
             reader.close();
         }

@@ -85,13 +85,20 @@ final class RespXReadGroupCommand {
 
     private void read(RespCommandContext call) {
         options.read(call, true);
-        Request request = request(call);
-        if (!answer(call.reply(), request, call.loop())) {
-            if (request.fullGroup != null && !options.blocks()) {
-                throw SharedGroupDeliveryService.groupFull(request.fullGroup);
+        Request request;
+        call.access().begin(options.shards(call));
+        try {
+            request = request(call);
+            if (answer(call.reply(), request, call.loop())) {
+                return;
             }
-            options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
+        } finally {
+            call.access().commit();
         }
+        if (request.fullGroup != null && !options.blocks()) {
+            throw SharedGroupDeliveryService.groupFull(request.fullGroup);
+        }
+        options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
     }
 
     private Request request(RespCommandContext call) {

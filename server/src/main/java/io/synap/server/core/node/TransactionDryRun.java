@@ -1,0 +1,230 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.queue.PlannedMessages;
+import io.synap.engine.queue.Queue;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Finds the refusals of EXEC or {@code transaction.run} before the first change. Confined to the thread of its accessor, whose shard
+ * transaction holds the locks and has changed nothing yet.
+ *
+ * <p>The usual handler of a command runs until it would apply its first operation. A handler checks its limits and reads its sealed
+ * events before that point, so the dry run meets the same refusals and cache misses as the execution. Errors that Redis also has, such
+ * as a wrong type, are left to the execution.
+ *
+ * <p>Each command sees the state before the transaction. A command is <em>dependent</em> if an earlier one may have changed one of its
+ * names. Then the refusals that follow from the state are ignored, so that a transaction can acknowledge a message of a full queue and
+ * publish another one.
+ */
+public final class TransactionDryRun implements AutoCloseable {
+    /** The commands that can meet a limit although their arguments are short, and that no flag identifies. */
+    private static final Set<String> LIMITED = Set.of(
+            "APPEND",
+            "SETRANGE",
+            "SETBIT",
+            "BITFIELD",
+            "COPY",
+            "RENAME",
+            "RENAMENX",
+            "MOVE",
+            "DUMP",
+            "RESTORE",
+            "XGROUP",
+            "PUBLISH",
+            "SPUBLISH");
+
+    private static final Set<String> QUEUE_PUBLISHES = Set.of("QPUBLISH", "QMPUBLISH");
+
+    /** The feature level of collections and databases. */
+    private static final int COLLECTIONS_LEVEL = 2;
+
+    /** After so many changed names, every command counts as dependent. */
+    private static final int CHANGED_NAMES_MAX = 65_536;
+
+    private final ShardAccessor access;
+
+    /** The first command that changes a name, by the hash of the name. A collision only makes a command dependent. */
+    private final Map<Long, Integer> changedBy = new HashMap<>();
+
+    private final IdentityHashMap<Queue, PlannedMessages> messages = new IdentityHashMap<>();
+    private final Set<Long> createdRooms = new HashSet<>();
+
+    private int position;
+    private boolean followsChange;
+    private boolean mayHaveChangedAll;
+    private boolean isDependent;
+
+    /** Begins the dry run. For each command in order, call {@link #uses}, optionally {@link #check}, and {@link #next}. */
+    public TransactionDryRun(ShardAccessor access) {
+        this.access = access;
+        access.transaction.dryRun = this;
+    }
+
+    /** Whether a refusal after this command would come too late. */
+    public static boolean changes(CommandSpec command) {
+        return command.mayWrite() || command.family() == CommandFamily.PUBSUB;
+    }
+
+    /** Whether a handler has no effect before its first operation. That of a topic advances the choice of the partition. */
+    public static boolean canCheck(CommandSpec command) {
+        return switch (command.family()) {
+            case SCRIPT, TOPIC, PRESENCE, LOGS, CONNECTION, SERVER -> false;
+            case PUBSUB -> LIMITED.contains(command.redisName());
+            default -> hasNames(command);
+        };
+    }
+
+    private static boolean hasNames(CommandSpec command) {
+        return command.keys().any() || !command.names().isEmpty();
+    }
+
+    /** Whether a command with arguments of this size is worth a check. Short commands on keys are not, so they cost nothing more. */
+    public static boolean needsCheck(ShardAccessor access, CommandSpec command, long bytes) {
+        if (!canCheck(command)) {
+            return false;
+        }
+        boolean isLarge = bytes
+                > Math.min(EncodedOperation.KEY_BYTES_MAX, access.node.engine().valueBytesMax());
+        boolean addsMessages = command.domain() != PermissionDomain.KV && command.has(RedisCommandFlag.DENYOOM);
+        boolean readsEvents =
+                command.domain() == PermissionDomain.STREAM && (!command.writes() || command.returnsData());
+        return isLarge
+                || addsMessages
+                || LIMITED.contains(command.redisName())
+                || (readsEvents && access.history().isUsed())
+                || !access.mayUseLevel(COLLECTIONS_LEVEL);
+    }
+
+    /** Notes a key, queue or room of the present command. */
+    public void uses(CommandSpec command, long name, int length) {
+        long hash = hash(name, length);
+        isDependent |= changedBy.getOrDefault(hash, position) < position;
+        // Published messages are added up instead.
+        if (command.writes() && !mayHaveChangedAll && !QUEUE_PUBLISHES.contains(command.redisName())) {
+            changedBy.putIfAbsent(hash, position);
+            mayHaveChangedAll = changedBy.size() == CHANGED_NAMES_MAX;
+        }
+    }
+
+    private static long hash(long name, int length) {
+        long hash = length;
+        for (int i = 0; i < length; i++) {
+            hash = hash * 1_000_003 + RawMemory.getByte(name + i);
+        }
+        return hash;
+    }
+
+    /**
+     * Runs the handler of the present command. The caller discards its reply.
+     *
+     * @return whether the execution will write the same reply
+     * @throws SynapException if the whole transaction is refused, or must be repeated
+     */
+    public boolean check(CommandSpec command, Runnable handler) {
+        long overcommit = access.transaction.overcommit;
+        try {
+            handler.run();
+            return !isDependent;
+        } catch (SynapException error) {
+            // An earlier refusal is the reply of its command, and stops the later writes by itself.
+            if (error instanceof ShardBusyException || (followsChange && refusesTransaction(command, error.code()))) {
+                throw error;
+            }
+            return false;
+        } finally {
+            access.transaction.overcommit = overcommit;
+            access.transaction.notifications.beginCommand();
+            access.event(null);
+        }
+    }
+
+    private boolean refusesTransaction(CommandSpec command, ErrorCode error) {
+        return switch (error) {
+            case KEY_TOO_LARGE,
+                    VALUE_TOO_LARGE,
+                    MESSAGE_TOO_LARGE,
+                    CHANNEL_TOO_LONG,
+                    FEATURE_NOT_READY,
+                    HISTORY_UNAVAILABLE,
+                    HISTORY_UNREADABLE -> true;
+            case REPLY_TOO_LARGE -> !isDependent;
+            default -> !isDependent && ShardTransaction.stopsWrites(error, command.receives());
+        };
+    }
+
+    /** Ends the present command. */
+    public void next(CommandSpec command) {
+        position++;
+        followsChange |= changes(command);
+        mayHaveChangedAll |= command.isScriptThatMayWrite() || (command.writes() && !hasNames(command));
+        isDependent = mayHaveChangedAll;
+    }
+
+    /** Notes a missing room that the present command creates, and returns how many the transaction creates so far. */
+    public int createsRoom(NativeRange name) {
+        createdRooms.add(hash(name.address(), name.length()));
+        return createdRooms.size();
+    }
+
+    /** What a handler gets instead of applying an operation: the engine's rejection for a limit, or else {@link #stop()}. */
+    SynapException stop(Shard shard, long operation) {
+        StorageEngine engine = access.node.engine();
+        byte type = EncodedOperation.type(operation);
+        if (OperationType.isOfKeys(type)
+                && (engine.exceedsValueLimit(operation) || growsAboveLimit(shard, operation))) {
+            return new SynapException(ErrorCode.VALUE_TOO_LARGE);
+        }
+        Queue queue = type == OperationType.QUEUE_PUBLISH && !isDependent
+                ? shard.queues().find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
+                : null;
+        ErrorCode rejection = queue == null
+                ? null
+                : messages.computeIfAbsent(queue, PlannedMessages::new).add(operation, access.now());
+        if (rejection == ErrorCode.MESSAGE_TOO_LARGE) {
+            return new SynapException(
+                    rejection, "the messages are larger than all that the queue may hold (max_depth, max_bytes)");
+        }
+        return rejection == null ? stop() : new SynapException(rejection);
+    }
+
+    /** Ends a handler that has passed all its checks. {@link #check} ignores this error. */
+    SynapException stop() {
+        return new SynapException(ErrorCode.INTERNAL, "a dry run applies no operation");
+    }
+
+    private boolean growsAboveLimit(Shard shard, long operation) {
+        byte type = EncodedOperation.type(operation);
+        int length = EncodedOperation.valueLength(operation);
+        if ((type != OperationType.APPEND && type != OperationType.SET_RANGE) || length == 0) {
+            return false;
+        }
+        long entry = shard.peek(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), access.now());
+        long before = entry != 0 && KeyValueEntry.isString(entry) ? KeyValueEntry.valueLength(entry) : 0;
+        int limit = access.node.engine().valueBytesMax();
+        return type == OperationType.APPEND
+                ? !isDependent && before + length > limit
+                : EncodedOperation.argument(operation) > Math.max(limit, before) - length;
+    }
+
+    @Override
+    public void close() {
+        access.transaction.dryRun = null;
+    }
+}
