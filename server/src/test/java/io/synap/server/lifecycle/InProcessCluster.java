@@ -168,7 +168,8 @@ final class InProcessCluster implements AutoCloseable {
         return proxy;
     }
 
-    private void redirect(String follower, Server leader) {
+    /** Gives a follower another address of its leader, and waits for its next member link. */
+    void redirect(String follower, Server leader) {
         LeaderTracker tracker = tracker(follower);
         if (tracker.isLeader(leader.name())) {
             MemberLink before = tracker.links().toLeader();

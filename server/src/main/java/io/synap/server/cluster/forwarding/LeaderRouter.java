@@ -1,10 +1,14 @@
 package io.synap.server.cluster.forwarding;
 
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
+import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -19,7 +23,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -29,7 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the leader of a cluster for the clients of another member, and aborts requests in flight to former leaders,
- * which may never respond. Confined to one event loop.
+ * which may never respond. Each request needs a {@link #ticket} of this node's session on that leader. Confined to one event loop.
  */
 public final class LeaderRouter {
     /** A request that needs a leader. Its client can have disconnected in the meantime. */
@@ -44,7 +51,12 @@ public final class LeaderRouter {
         void passOn(Server leader, Runnable again);
     }
 
+    private record InFlight(Server leader, Ticket ticket) {}
+
     public static final int CONNECT_MILLIS_MAX = 2_000;
+
+    /** The idle timeout of the connection that carries the heartbeats of a member session. */
+    public static final int HEARTBEAT_IDLE_SECONDS_MAX = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRouter.class);
     private static final int OPEN_SECONDS_MAX = 3;
@@ -56,8 +68,8 @@ public final class LeaderRouter {
     private final DataNode node;
     private final Vertx vertx;
     private final Context context;
-    /** The requests in flight, with their leaders. */
-    private final Map<Runnable, Server> inFlight = new HashMap<>();
+    /** The requests in flight, by the actions that abort them. */
+    private final Map<Runnable, InFlight> inFlight = new HashMap<>();
     /** The grace periods of requests in flight after a leadership transfer. */
     private final Map<Runnable, Long> graceMillis = new HashMap<>();
 
@@ -81,7 +93,10 @@ public final class LeaderRouter {
             Runnable wake = () -> context.runOnContext(changed -> wakeWaiting());
             leadership.onChange(wake);
             node.onServingChange(0, wake);
-            vertx.setPeriodic(SWEEP_MILLIS, timer -> sweep(leadership, System.nanoTime()));
+            vertx.setPeriodic(SWEEP_MILLIS, _ -> {
+                sweep(leadership, System.nanoTime());
+                sweepSessions(leadership);
+            });
         }
     }
 
@@ -103,7 +118,7 @@ public final class LeaderRouter {
     }
 
     private void endOthers(int group, String leader) {
-        end(each -> each.group() == group && !each.name().equals(leader));
+        end(each -> each.leader.group() == group && !each.leader.name().equals(leader));
     }
 
     /** Ends what groups have not answered, if they have had no leader for some time. */
@@ -118,12 +133,23 @@ public final class LeaderRouter {
         }
         ledNanos.forEach((group, led) -> {
             if (nowNanos - led > LEADERLESS_NANOS_MAX) {
-                end(each -> each.group() == group);
+                end(each -> each.leader.group() == group);
             }
         });
     }
 
-    private void end(Predicate<Server> lost) {
+    private void sweepSessions(LeaderTracker leadership) {
+        // The leader has closed the connections of an ended session, but a partition can hide that.
+        end(each -> !each.ticket.renew());
+        Server leader = leadership.otherLeader();
+        if (leader != null) {
+            leadership.sessionClient().keepOpen(leader);
+        }
+        leadership.sessionClient().tick();
+        leadership.sessionTable().expire();
+    }
+
+    private void end(Predicate<InFlight> lost) {
         List<Runnable> ends = inFlight.entrySet().stream()
                 .filter(each -> lost.test(each.getValue()))
                 .map(Map.Entry::getKey)
@@ -132,16 +158,16 @@ public final class LeaderRouter {
     }
 
     private void endAfterGrace(Runnable end) {
-        Server leader = inFlight.get(end);
+        InFlight request = inFlight.get(end);
         Long grace = graceMillis.get(end);
         Runnable abort = () -> {
             if (remove(end)) {
                 end.run();
             }
         };
-        if (leader == null
+        if (request == null
                 || grace == null
-                || !Objects.requireNonNull(node.leadership()).hasResigned(leader.name())) {
+                || !Objects.requireNonNull(node.leadership()).hasResigned(request.leader.name())) {
             abort.run();
         } else if (grace > 0) {
             graceMillis.put(end, 0L);
@@ -201,6 +227,39 @@ public final class LeaderRouter {
         }
     }
 
+    /**
+     * Gets the ticket for a connection or an HTTP request. The caller must revoke it when it gives up a request that it has sent.
+     *
+     * @param again runs in a later turn if the leader does not confirm the session
+     */
+    public void ticket(Server leader, Consumer<Ticket> use, Runnable again) {
+        int ownGroup = node.groups().self();
+        int group = leader.group() == ShardGroupTopology.OWN ? ownGroup : leader.group();
+        CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leadership())
+                .sessionClient()
+                .ticket(leader, ownGroup, node.groups().allows(group, FeatureLevel.MEMBER_SESSIONS));
+        if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
+            use.accept(ticket.resultNow());
+            return;
+        }
+        var _ = ticket.whenComplete((issued, failure) -> context.runOnContext(_ -> {
+            if (failure == null) {
+                use.accept(issued);
+            } else {
+                again.run();
+            }
+        }));
+    }
+
+    /** Makes a sender of heartbeats that is confined to a context usable from any thread. */
+    public static MemberSessionClient.Transport heartbeatsOn(
+            Context context, BiFunction<Server, SessionHeartbeat, Future<Long>> sender) {
+        Executor loop = task -> context.runOnContext(_ -> task.run());
+        return (leader, heartbeat) -> CompletableFuture.completedFuture(heartbeat)
+                .thenComposeAsync(each -> sender.apply(leader, each).toCompletionStage(), loop)
+                .orTimeout(OPEN_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+
     /** Opens a connection to a port of the leader. */
     public void connect(
             Server leader, int port, @Nullable ClientSSLOptions secure, Consumer<NetSocket> use, Runnable again) {
@@ -237,17 +296,17 @@ public final class LeaderRouter {
         });
     }
 
-    /** As {@link #add(Runnable, Server)}. A leader that has transferred its leadership may still answer for this long. */
-    public void add(Runnable end, Server leader, long afterTransferMillis) {
+    /** As {@link #add(Runnable, Server, Ticket)}. A leader that has transferred its leadership may still answer for this long. */
+    public void add(Runnable end, Server leader, Ticket ticket, long afterTransferMillis) {
         if (leader.group() == ShardGroupTopology.OWN) {
             graceMillis.put(end, afterTransferMillis);
         }
-        add(end, leader);
+        add(end, leader, ticket);
     }
 
     /** Adds what a leader has to answer, with what ends it without a response. */
-    public void add(Runnable end, Server leader) {
-        inFlight.put(end, leader);
+    public void add(Runnable end, Server leader, Ticket ticket) {
+        inFlight.put(end, new InFlight(leader, ticket));
         LeaderTracker leadership = node.leadership();
         Server present = leadership != null && leader.group() == ShardGroupTopology.OWN
                 ? leadership.leader()

@@ -348,6 +348,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             }
             LOG.info("this server leads the cluster, in term {}", term);
             log.becomeLeader(term, open);
+            leadership.sessionClient().leadsIn(term);
             // Others can only join when something was committed.
             var _ = log.readBarrier();
             node.setPrimaryAddress(null);

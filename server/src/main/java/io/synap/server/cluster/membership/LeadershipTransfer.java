@@ -7,6 +7,8 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.MemberSessionClient;
+import io.synap.server.core.topology.SessionHeartbeat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,6 +81,9 @@ final class LeadershipTransfer {
         ClusterStatus status = raftNode.status();
         List<String> successors = successors(status, request);
         stopWrites(request);
+        // The successor must not fence the requests that this member still has in flight to other shard groups.
+        MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
+        sessions.leadsIn(SessionHeartbeat.NOT_LEADING);
         long begin = System.nanoTime();
         awaitDependents(begin + NOTICE_NANOS_MAX);
         boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
@@ -97,6 +102,7 @@ final class LeadershipTransfer {
             log.becomeLeader(status.term(), raftNode);
         }
         node.become(ReplicationRole.REPLICA);
+        sessions.leadsIn(status.term());
         node.become(ReplicationRole.PRIMARY);
         throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
     }

@@ -447,6 +447,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether the client is disconnected. */
     protected abstract boolean isGone();
 
+    /** Whether another member has forwarded the request. */
+    protected boolean isFromMember() {
+        return false;
+    }
+
     /**
      * Registers a callback for when the client disconnects. From then on a client that only ends its side counts as
      * disconnected.

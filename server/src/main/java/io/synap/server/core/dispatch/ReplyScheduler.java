@@ -91,6 +91,11 @@ public final class ReplyScheduler {
 
     /** Calls the handler; again when the log has capacity, if it had none. */
     public void run(PendingReply reply) {
+        if (reply.isFromMember() && reply.isGone()) {
+            // The member may have repeated the request and answered its client, so not even a write outlasts it.
+            reply.abandon();
+            return;
+        }
         reply.reset();
         tick();
         access.beginCommand();

@@ -47,7 +47,7 @@ public final class FeatureLevel {
     /** The level from which no leader serves a superseded copy of a shard. */
     public static final int SUPERSEDED_SHARDS = 7;
 
-    /** The level from which each member has one session on a leader, and the leader refuses requests of an older epoch. */
+    /** The level from which a node forwards only within its session on a leader, which refuses requests of an older epoch. */
     public static final int MEMBER_SESSIONS = 8;
 
     /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */

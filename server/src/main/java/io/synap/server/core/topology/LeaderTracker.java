@@ -56,6 +56,8 @@ public final class LeaderTracker {
 
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
     private final MemberLinks links = new MemberLinks();
+    private final MemberSessionTable sessionTable = new MemberSessionTable(System::nanoTime);
+    private final MemberSessionClient sessionClient;
 
     private volatile String leading = "";
     private volatile boolean missed;
@@ -68,6 +70,7 @@ public final class LeaderTracker {
         byte[] bytes = new byte[PASS_BYTES];
         random.nextBytes(bytes);
         token = HexFormat.of().formatHex(bytes);
+        sessionClient = new MemberSessionClient(self, System::nanoTime, random::nextLong);
     }
 
     /** The name of this node. */
@@ -166,6 +169,16 @@ public final class LeaderTracker {
     /** The links between this node and the other members. */
     public MemberLinks links() {
         return links;
+    }
+
+    /** The sessions of the nodes that forward requests to this one. */
+    public MemberSessionTable sessionTable() {
+        return sessionTable;
+    }
+
+    /** The sessions of this node on the leaders of its own and other shard groups. */
+    public MemberSessionClient sessionClient() {
+        return sessionClient;
     }
 
     /** Adds a listener for the name of each leader. It must not wait. */

@@ -1,6 +1,7 @@
 package io.synap.server.transport.http;
 
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
@@ -33,6 +34,8 @@ final class EndToEndHeaders {
             "x-forwarded-proto",
             "x-forwarded-host",
             "x-synap-member",
+            "x-synap-member-ticket",
+            "x-synap-member-heartbeat",
             "x-synap-member-again");
 
     private EndToEndHeaders() {}
@@ -54,6 +57,13 @@ final class EndToEndHeaders {
             if (!NOT_FORWARDED.contains(name) && !named.contains(name)) {
                 to.accept(header.getKey(), header.getValue());
             }
+        }
+    }
+
+    static void putTicket(RequestOptions options, Ticket ticket) {
+        String text = ticket.text();
+        if (text != null) {
+            options.putHeader(HeaderNames.MEMBER_TICKET, text);
         }
     }
 

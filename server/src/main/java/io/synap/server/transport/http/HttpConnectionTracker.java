@@ -136,10 +136,14 @@ final class HttpConnectionTracker {
         overdue.forEach(HttpConnectionState::end);
     }
 
-    /** The connection becomes a member link, which is no client. */
+    /** The connection is a member link or carries heartbeats, so it is no client. Only the first call counts. */
     void detach(HttpConnection connection) {
+        HttpConnectionState state = states.get(connection);
+        if (state == null) {
+            return;
+        }
         ChannelHandlerContext context = VertxInternals.handlerContext(connection);
-        context.pipeline().remove(of(connection));
+        context.pipeline().remove(state);
         HalfCloseHandler.allow(context.channel(), false);
         closed(connection);
     }

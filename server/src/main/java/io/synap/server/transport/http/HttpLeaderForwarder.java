@@ -11,6 +11,7 @@ import io.synap.server.core.socket.HttpClientFactory;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.http.grpc.GrpcCall;
 import io.synap.server.transport.http.header.HeaderNames;
@@ -33,6 +34,7 @@ import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -126,15 +128,9 @@ final class HttpLeaderForwarder {
                     giveUp();
                 } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
                     again.run();
-                } else if (exchange.opensSocket) {
-                    tunnel(exchange, leader, options(exchange, leader), again);
                 } else {
                     Runnable repeat = () -> repeat(ShardGroupTopology.LEADER, again);
-                    LeaderRouter.open(
-                            request(options(exchange, leader)),
-                            request -> send(exchange, request, leader, () -> pipe(exchange, request), repeat),
-                            HttpClientRequest::reset,
-                            again);
+                    open(exchange, leader, options(exchange, leader), HttpLeaderForwarder::pipe, again, repeat);
                 }
             }
         });
@@ -203,16 +199,34 @@ final class HttpLeaderForwarder {
 
     private void sendToGroup(
             HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again, Runnable repeat) {
-        if (exchange.opensSocket) {
-            tunnel(exchange, leader, options, again);
-            return;
+        if (!exchange.opensSocket) {
+            options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
         }
-        options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
-        LeaderRouter.open(
-                request(options),
-                request -> send(exchange, request, leader, () -> sendBody(exchange, request), repeat),
-                HttpClientRequest::reset,
-                again);
+        open(exchange, leader, options, HttpLeaderForwarder::sendBody, again, repeat);
+    }
+
+    /** Gets a ticket and a connection, and sends the request. */
+    private void open(
+            HttpServerExchange exchange,
+            Server leader,
+            RequestOptions options,
+            BiFunction<HttpServerExchange, HttpClientRequest, Future<HttpClientResponse>> bodySender,
+            Runnable again,
+            Runnable repeat) {
+        Consumer<Ticket> use = ticket -> {
+            EndToEndHeaders.putTicket(options, ticket);
+            if (exchange.opensSocket) {
+                tunnel(exchange, leader, ticket, options, again);
+            } else {
+                LeaderRouter.open(
+                        request(options),
+                        request -> send(
+                                exchange, request, leader, ticket, () -> bodySender.apply(exchange, request), repeat),
+                        HttpClientRequest::reset,
+                        again);
+            }
+        };
+        route.ticket(leader, use, again);
     }
 
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
@@ -230,12 +244,13 @@ final class HttpLeaderForwarder {
         return waited == null ? here : here + Long.parseLong(waited);
     }
 
-    private void tunnel(HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again) {
+    private void tunnel(
+            HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, Runnable again) {
         route.connect(
                 leader,
                 leader.ports().http(),
                 tls.connection(),
-                socket -> connect(exchange, leader, options, socket),
+                socket -> connect(exchange, leader, ticket, options, socket),
                 again);
     }
 
@@ -307,6 +322,7 @@ final class HttpLeaderForwarder {
             HttpServerExchange exchange,
             HttpClientRequest request,
             Server leader,
+            Ticket ticket,
             Supplier<Future<HttpClientResponse>> sending,
             Runnable repeat) {
         HttpServerRequest from = exchange.request();
@@ -318,14 +334,15 @@ final class HttpLeaderForwarder {
             return;
         }
         Runnable end = () -> {
+            ticket.revoke();
             var _ = request.reset();
         };
-        route.add(end, leader, AFTER_TRANSFER_MILLIS_MAX);
+        route.add(end, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
         request.earlyHintsHandler(_ -> HttpMemberRouting.awaitsOthers(exchange));
         to.closeHandler(closed -> {
             // With HTTP/2, the stream of a request closes after each reply.
             if (!to.ended() && route.remove(end)) {
-                var _ = request.reset();
+                end.run();
                 replies.abandon(exchange);
             }
         });
@@ -345,21 +362,21 @@ final class HttpLeaderForwarder {
                             LOG.debug("the leader has not answered", lost);
                             // If a write to the client has failed, the rest of the answer would be read and dropped.
                             end.run();
-                            if (to.closed()) {
-                                if (wasOpen) {
-                                    replies.abandon(exchange);
-                                }
-                            } else if (to.headWritten()) {
-                                // The client sees an incomplete answer.
-                                exchange.connection.abort(from.version());
-                                replies.abandon(exchange);
-                            } else {
+                            if (!to.closed()) {
                                 unanswered(exchange, lost, repeat);
+                            } else if (wasOpen) {
+                                replies.abandon(exchange);
                             }
                         });
     }
 
     private void unanswered(HttpServerExchange exchange, Throwable lost, Runnable repeat) {
+        if (exchange.request().response().headWritten()) {
+            // The client sees an incomplete answer.
+            exchange.connection.abort(exchange.request().version());
+            replies.abandon(exchange);
+            return;
+        }
         // Those of an answer whose body has not arrived.
         exchange.request().response().headers().clear();
         exchange.status(200);
@@ -396,6 +413,9 @@ final class HttpLeaderForwarder {
         if (to.closed()) {
             return Future.failedFuture("the client has disconnected");
         }
+        if (HttpMemberSessions.isRefusal(from)) {
+            return Future.failedFuture(new SynapException(ErrorCode.NO_LEADER));
+        }
         exchange.loginAudit = null;
         exchange.status(from.statusCode());
         if (exchange.request() instanceof GrpcCall call) {
@@ -429,7 +449,8 @@ final class HttpLeaderForwarder {
      * Forwards a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection
      * after its answer.
      */
-    private void connect(HttpServerExchange exchange, Server leader, RequestOptions options, NetSocket socket) {
+    private void connect(
+            HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, NetSocket socket) {
         if (exchange.request().response().closed()) {
             var _ = socket.close();
             return;
@@ -445,8 +466,11 @@ final class HttpLeaderForwarder {
         tunnel.send(Unpooled.copiedBuffer(head.append("\r\n"), StandardCharsets.ISO_8859_1));
         ProtocolUpgrade upgrade = exchange.upgrade();
         TunnelClientListEntry listed = new TunnelClientListEntry(tunnel, upgrade);
-        Runnable end = tunnel::close;
-        route.add(end, leader);
+        Runnable end = () -> {
+            ticket.revoke();
+            tunnel.close();
+        };
+        route.add(end, leader, ticket);
         tunnel.onEnd(() -> {
             route.remove(end);
             upgrade.closed(listed);

@@ -398,6 +398,11 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
+    protected boolean isFromMember() {
+        return connection.isFromMember();
+    }
+
+    @Override
     public void onDisconnect(Runnable action) {
         // With HTTP/2, the stream of a request closes after each reply.
         request.response().closeHandler(closed -> {

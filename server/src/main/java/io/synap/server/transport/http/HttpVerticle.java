@@ -121,13 +121,15 @@ final class HttpVerticle extends VerticleBase {
     private Handler<HttpServerRequest> requestHandler(
             HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
         DataNode node = setup.services().node();
-        if (node.leadership() == null) {
+        LeaderTracker leadership = node.leadership();
+        if (leadership == null) {
             return dispatcher::handle;
         }
         followLeadership(node, dispatcher.commands());
         MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
+        HttpMemberSessions sessions = new HttpMemberSessions(leadership, context, setup.peers(), connections);
         return request -> {
-            if (!links.accept(request)) {
+            if (!links.accept(request) && !sessions.intercept(request)) {
                 dispatcher.handle(request);
             }
         };

@@ -45,9 +45,10 @@ final class MemberLinkHandshake {
         });
     }
 
-    private Future<MemberLinkSocket.Upgraded> open(HttpClient client, Server leader) {
+    /** A request of this node itself. A leader that does not know its further headers answers it as a health check. */
+    static RequestOptions requestTo(Server leader, PeerTls tls) {
         ClientSSLOptions secure = tls.connection();
-        RequestOptions options = new RequestOptions()
+        return new RequestOptions()
                 .setHost(leader.host())
                 .setPort(leader.ports().http())
                 .setURI("/health")
@@ -55,9 +56,13 @@ final class MemberLinkHandshake {
                 .setSslOptions(secure)
                 .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
                 .setIdleTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .putHeader(HeaderNames.MEMBER, leader.token());
+    }
+
+    private Future<MemberLinkSocket.Upgraded> open(HttpClient client, Server leader) {
+        RequestOptions options = requestTo(leader, tls)
                 .putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE)
                 .putHeader(HeaderNames.UPGRADE, MemberLinkSocket.PROTOCOL)
-                .putHeader(HeaderNames.MEMBER, leader.token())
                 .putHeader(HeaderNames.LINK, leadership.self());
         return client.request(options)
                 .compose(request -> request.exceptionHandler(

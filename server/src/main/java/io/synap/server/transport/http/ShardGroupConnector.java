@@ -5,6 +5,7 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -89,6 +90,7 @@ public final class ShardGroupConnector {
     /** @param withCredentials whether to send those with which the client has connected */
     public Future<WebSocket> open(
             Server leader,
+            Ticket ticket,
             ProtocolUpgrade from,
             String subprotocol,
             Mode mode,
@@ -111,6 +113,7 @@ public final class ShardGroupConnector {
                 hooks.length() > HOOK_HEADER_CHARS_MAX && mode == Mode.MEMBER && target.equals(Target.COMMANDS);
         options.putHeader(HeaderNames.LINK, hooksFollow ? HookSession.EMPTY_HEADER : hooks);
         options.putHeader(HeaderNames.MEMBER, leader.token());
+        EndToEndHeaders.putTicket(options, ticket);
         options.putHeader(HeaderNames.FORWARDED_FOR, from.client().host());
         ForwardedClient forwardedClient = from.forwardedClient();
         if (forwardedClient != null) {

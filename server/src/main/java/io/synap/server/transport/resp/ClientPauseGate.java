@@ -17,12 +17,13 @@ public final class ClientPauseGate {
     /**
      * A CLIENT PAUSE: all commands, or only those that write, wait until a time. Immutable.
      *
-     * <p>Unlike in Redis 7.0, CLIENT itself never waits, so that CLIENT UNPAUSE is always executed.
+     * <p>Unlike in Redis 7.0, CLIENT itself never waits, so that CLIENT UNPAUSE is always executed. Neither does REPLCONF,
+     * which carries the heartbeats of member sessions.
      *
      * @param untilMillis in the node's time
      */
     public record ClientPause(long untilMillis, boolean all) {
-        private static final String EXEMPT = "client";
+        private static final Set<String> EXEMPT = Set.of("client", "replconf");
 
         boolean isOver(long nowMillis) {
             return nowMillis >= untilMillis;
@@ -40,7 +41,7 @@ public final class ClientPauseGate {
                             || command.writes()
                             || command.publishes()
                             || command.spec().isScriptThatMayWrite())
-                    && !command.lowerName().equals(EXEMPT);
+                    && !EXEMPT.contains(command.lowerName());
         }
 
         /** Combines both: the later end and the larger set of commands. */

@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.TcpTunnel;
@@ -57,6 +58,11 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     ConnectionBufferAccounting buffers() {
         return buffers;
+    }
+
+    /** The socket of this connection. */
+    public Channel channel() {
+        return context.channel();
     }
 
     ByteBufAllocator allocator() {

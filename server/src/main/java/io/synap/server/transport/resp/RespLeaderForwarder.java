@@ -7,7 +7,9 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.synap.server.transport.resp.relay.RespUpstream;
 import io.vertx.core.Context;
@@ -37,6 +39,9 @@ public final class RespLeaderForwarder {
     /** The option of REPLCONF that ends the handshake of an upstream. */
     public static final String FRAMED = "SYNAP-FRAMES";
 
+    /** The option of REPLCONF that opens or renews a member's session. */
+    public static final String HEARTBEAT = "SYNAP-HEARTBEAT";
+
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";
     private static final int ANSWER_BYTES_MAX = 512;
@@ -51,6 +56,11 @@ public final class RespLeaderForwarder {
         this.context = context;
         this.tls = tls;
         this.route = new LeaderRouter(node, vertx, context);
+        LeaderTracker leadership = node.leadership();
+        if (leadership != null) {
+            RespHeartbeatSender heartbeats = new RespHeartbeatSender(vertx, route, tls);
+            leadership.sessionClient().useResp(LeaderRouter.heartbeatsOn(context, heartbeats::send));
+        }
     }
 
     /**
@@ -82,28 +92,29 @@ public final class RespLeaderForwarder {
                 if (connection.isClosing()) {
                     return;
                 }
-                int port = leader.ports().resp();
                 if (onlyWaits) {
                     stay(false);
-                } else if (port == 0) {
+                } else if (leader.ports().resp() == 0) {
                     again.run();
                 } else {
-                    route.connect(
-                            leader,
-                            port,
-                            tls.connection(),
-                            socket -> handshake(connection, leader, socket, again),
-                            again);
+                    route.ticket(leader, ticket -> connect(connection, leader, ticket, again), again);
                 }
             }
         };
         context.runOnContext(start -> route.find(request));
     }
 
-    private void handshake(RespConnection connection, Server leader, NetSocket socket, Runnable again) {
-        RespClientState state = connection.client();
-        List<List<String>> commands = new ArrayList<>();
-        commands.add(List.of(
+    private void connect(RespConnection connection, Server leader, Ticket ticket, Runnable again) {
+        route.connect(
+                leader,
+                leader.ports().resp(),
+                tls.connection(),
+                socket -> handshake(connection, leader, ticket, socket, again),
+                again);
+    }
+
+    private static List<String> relayCommand(RespClientState state, Server leader, Ticket ticket) {
+        List<String> command = new ArrayList<>(List.of(
                 "REPLCONF",
                 FORWARDED,
                 leader.token(),
@@ -112,6 +123,17 @@ public final class RespLeaderForwarder {
                 state.name(),
                 state.libraryName(),
                 state.libraryVersion()));
+        String text = ticket.text();
+        if (text != null) {
+            command.add(text);
+        }
+        return command;
+    }
+
+    private void handshake(RespConnection connection, Server leader, Ticket ticket, NetSocket socket, Runnable again) {
+        RespClientState state = connection.client();
+        List<List<String>> commands = new ArrayList<>();
+        commands.add(relayCommand(state, leader, ticket));
         List<String> login = state.login();
         if (!login.isEmpty()) {
             commands.add(List.of("AUTH", login.getFirst(), login.getLast()));
@@ -145,9 +167,9 @@ public final class RespLeaderForwarder {
                 if (connection.isClosing()) {
                     var _ = socket.close();
                 } else if (framed) {
-                    startUpstream(connection, leader, socket);
+                    startUpstream(connection, leader, ticket, socket);
                 } else {
-                    startTunnel(connection, leader, socket);
+                    startTunnel(connection, leader, ticket, socket);
                 }
             } else if (!expected.startsWith(text) || text.length() > ANSWER_BYTES_MAX) {
                 LOG.debug("the leader refuses a connection: {}", text);
@@ -161,7 +183,7 @@ public final class RespLeaderForwarder {
         commands.forEach(each -> socket.write(encode(each)));
     }
 
-    private void startUpstream(RespConnection connection, Server leader, NetSocket socket) {
+    private void startUpstream(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
         ChannelHandlerContext vertxHandler = VertxInternals.handlerContext(socket);
         RespUpstream upstream = new RespUpstream(
                 connection.route(),
@@ -169,15 +191,23 @@ public final class RespLeaderForwarder {
                 connection.client().replyMode() != RespClientState.ReplyMode.ON);
         vertxHandler.pipeline().addBefore(vertxHandler.name(), "upstream", upstream);
         Runnable end = upstream::leaderLost;
-        route.add(end, leader);
-        var _ = vertxHandler.channel().closeFuture().addListener(_ -> route.remove(end));
+        route.add(end, leader, ticket);
+        var _ = vertxHandler.channel().closeFuture().addListener(_ -> {
+            route.remove(end);
+            if (!upstream.isSettled()) {
+                ticket.revoke();
+            }
+        });
         connection.route().attach(upstream);
     }
 
-    private void startTunnel(RespConnection connection, Server leader, NetSocket socket) {
+    private void startTunnel(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
         TcpTunnel tunnel = new TcpTunnel(socket);
-        Runnable end = tunnel::close;
-        route.add(end, leader);
+        Runnable end = () -> {
+            ticket.revoke();
+            tunnel.close();
+        };
+        route.add(end, leader, ticket);
         tunnel.onEnd(() -> route.remove(end));
         String mode = connection.client().replyMode().forNextCommand();
         if (!mode.isEmpty()) {

@@ -208,6 +208,10 @@ final class ConnectionFailover {
         connection.close(CloseCode.of(ErrorCode.NO_LEADER), "this member reaches no leader; connect to another one");
     }
 
+    private static boolean mayHaveEffects(WebSocketCommandCall call) {
+        return call.isNumbered() || call.waits() || ForwardedRequest.writes(call);
+    }
+
     /** Handles an error that a failover has caused. Returns false if it is sent as the reply. */
     boolean takesError(WebSocketCommandCall call, ErrorCode code) {
         boolean isInterrupted = connection.loop().isForNextLeader(code);
@@ -219,7 +223,7 @@ final class ConnectionFailover {
         // The refusal of a repeat would say that the first attempt was not executed either.
         boolean isLost = isInterrupted
                 || code == ErrorCode.LEADER_LOST
-                || (call.isRepeat() && (call.isNumbered() || call.waits()) && PendingReply.precedesDeduplication(code));
+                || (call.isRepeat() && mayHaveEffects(call) && PendingReply.precedesDeduplication(code));
         if (!isLost || call.isResubscription() || !connection.loop().servesOwnClients()) {
             return false;
         }

@@ -55,7 +55,7 @@ final class ForwardedRequest {
     }
 
     /** Whether later commands of the connection must see its effect. They overtake a command that waits, as on a single server. */
-    private boolean writes() {
+    static boolean writes(WebSocketCommandCall call) {
         CommandSpec command = call.command();
         return command == null
                 || ((command.mayWrite() || command.permission() != Permission.READ)
@@ -66,7 +66,7 @@ final class ForwardedRequest {
     /** Whether a single server would answer it before it starts the next command. Extensions answer on other threads. */
     boolean isSequential() {
         CommandSpec command = call.command();
-        return command == null || writes() || (!command.waits() && command.family() != CommandFamily.LOGS);
+        return command == null || writes(call) || (!command.waits() && command.family() != CommandFamily.LOGS);
     }
 
     /** Whether a later read must not overtake it. A blocking pop executes at once if there is an element. */
@@ -103,7 +103,7 @@ final class ForwardedRequest {
             if (!safe || each.call.repeats() >= REPEATS_MAX) {
                 lost.add(each);
             }
-            if (each.writes()) {
+            if (writes(each.call)) {
                 written |= named;
                 writtenWithoutNumber |= numbered ? 0 : named;
             }

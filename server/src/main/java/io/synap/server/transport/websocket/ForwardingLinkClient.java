@@ -8,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.http.ShardGroupConnector;
 import io.synap.server.transport.http.ShardGroupConnector.Mode;
@@ -43,6 +44,7 @@ final class ForwardingLinkClient {
     private final ShardGroupForwarder owner;
     private final LeaderRouter route;
     private final Runnable end = this::lost;
+    private Ticket ticket = Ticket.NONE;
     private @Nullable WebSocket socket;
 
     /** The last command with which the client has logged in there. */
@@ -74,22 +76,36 @@ final class ForwardingLinkClient {
     /** @param subscription that which the handshake opens; null for none */
     void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
         path = subscription;
+        route.ticket(leader, issued -> open(leader, issued, subscription), () -> unreachable(0));
+    }
+
+    private void open(Server leader, Ticket issued, @Nullable ForwardedPathSubscription subscription) {
+        if (closed) {
+            return;
+        }
+        ticket = issued;
         Mode mode = leader.group() == ShardGroupTopology.OWN ? Mode.MEMBER : Mode.GROUP;
         Future<WebSocket> opening = connection
                 .loop()
                 .groupSockets()
                 .open(
                         leader,
+                        ticket,
                         connection.upgrade(),
                         connection.codec().subprotocol(),
                         connection.loop().servesOwnClients() ? mode : Mode.LEGACY,
                         subscription == null ? ShardGroupConnector.Target.COMMANDS : subscription.target(),
                         subscription != null || connection.commands().login() == null);
         LeaderRouter.open(opening, opened -> opened(opened, leader), WebSocket::close, () -> {
-            int refusal = opening.cause() instanceof UpgradeRejectedException answer ? answer.getStatus() : 0;
-            closed = true;
-            owner.unreachable(this, refusal);
+            // The handshake can still arrive, and start the consumer of its path.
+            ticket.revoke();
+            unreachable(opening.cause() instanceof UpgradeRejectedException answer ? answer.getStatus() : 0);
         });
+    }
+
+    private void unreachable(int status) {
+        closed = true;
+        owner.unreachable(this, status);
     }
 
     private void opened(WebSocket opened, Server leader) {
@@ -104,7 +120,7 @@ final class ForwardingLinkClient {
             lost();
         });
         opened.closeHandler(ended -> lost());
-        route.add(end, leader, DRAIN_MILLIS_MAX);
+        route.add(end, leader, ticket, DRAIN_MILLIS_MAX);
         connection.touch();
     }
 
@@ -278,6 +294,9 @@ final class ForwardingLinkClient {
     }
 
     void close() {
+        if (!closed && owner.isUsed(this)) {
+            ticket.revoke();
+        }
         if (socket != null && !closed) {
             route.remove(end);
             // Without a closing handshake, because the other group may not answer.

@@ -422,15 +422,20 @@ final class ShardGroupForwarder {
         scheduleRetry();
     }
 
+    /** Whether the other end of a link can have a request, a subscription or a transaction of this client. */
+    boolean isUsed(ForwardingLinkClient link) {
+        return hasBefore(Long.MAX_VALUE, each -> each.link == link)
+                || subscriptions.isAnyOn(link)
+                || (link == links.get(OWN) && failover().dependsOnLeader());
+    }
+
     /** A link has ended. If the other node has closed it because of the client, the client gets the same close code. */
     void lost(ForwardingLinkClient link, int code, String reason) {
         boolean isOwn = link == links.get(OWN);
+        boolean isUsed = isUsed(link);
         links.values().remove(link);
         List<ForwardedRequest> inFlight =
                 requests.values().stream().filter(each -> each.link == link).toList();
-        boolean isUsed = !inFlight.isEmpty()
-                || subscriptions.isAnyOn(link)
-                || (isOwn && failover().dependsOnLeader());
         boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
         if (code == CloseCode.DISCONNECTED || connection.closing().isLingering() || (isUsed && !hasFailed)) {
             connection.close(code, reason);

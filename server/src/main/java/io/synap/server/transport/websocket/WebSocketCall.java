@@ -137,6 +137,11 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     }
 
     @Override
+    protected boolean isFromMember() {
+        return connection.commands().link() != null;
+    }
+
+    @Override
     protected void abandon() {
         closeLarge();
         endSpan();

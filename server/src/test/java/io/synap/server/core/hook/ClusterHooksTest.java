@@ -66,6 +66,37 @@ class ClusterHooksTest {
         }
     }
 
+    @Test
+    void forwardedPublishThatWaitsForItsHookEndsWithItsLink(@TempDir Path folder) throws Exception {
+        try (FakeHookBackend backend = new FakeHookBackend();
+                TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
+            groups.authorize(ADMIN);
+            groups.join().move("chat.a", 2);
+            assertThat(groups.request(1, "PUT", "/stream/chat.a", "{}")).startsWith("20");
+            var hook = backend.hold("publish", "ann");
+            try (JsonWebSocketClient events = HookServerFixture.socket(groups.httpPort(2), "/ws/streams/chat.a", "cy");
+                    JsonWebSocketClient ann = HookServerFixture.socket(groups.httpPort(1), "/ws", "ann");
+                    JsonWebSocketClient bob = HookServerFixture.socket(groups.httpPort(1), "/ws", "bob")) {
+                assertThat(events.next().path("type").asText()).isEqualTo("connected");
+                ann.send("stream.publish", "{'room':'chat.a','data':'given up'}");
+                var _ = backend.awaitCall("publish", "ann");
+                var _ = groups.node(1)
+                        .clients()
+                        .disconnect(each -> each.user().get().endsWith("ann"));
+                assertThat(ann.next().has("closed")).isTrue();
+                assertThat(code(bob.ask("stream.publish", "{'room':'chat.a','data':'first'}")))
+                        .isEqualTo("ok");
+
+                hook.complete(new FakeHookBackend.Reply(200, "{}"));
+
+                assertThat(code(bob.ask("stream.publish", "{'room':'chat.a','data':'second'}")))
+                        .isEqualTo("ok");
+                assertThat(events.next().path("data").asText()).isEqualTo("first");
+                assertThat(events.next().path("data").asText()).isEqualTo("second");
+            }
+        }
+    }
+
     private static void chat(FakeHookBackend backend, int port) throws Exception {
         backend.on("publish", "ann", 200, "{'data':'changed'}");
         try (Socket events = HookServerFixture.open(port, "/api/v1/streams/chat.a/events/live", "bob", false);

@@ -43,6 +43,15 @@ public final class HeaderNames {
     /** The token of a cluster member that forwards a request. */
     public static final CharSequence MEMBER = HttpHeaders.createOptimized("x-synap-member");
 
+    /** The epoch of the forwarding member's session, and the number of this request in it. */
+    public static final CharSequence MEMBER_TICKET = HttpHeaders.createOptimized("x-synap-member-ticket");
+
+    /** Opens or renews a member's session. */
+    public static final CharSequence MEMBER_HEARTBEAT = HttpHeaders.createOptimized("x-synap-member-heartbeat");
+
+    /** The response to a heartbeat, or to a ticket that is refused. */
+    public static final CharSequence MEMBER_EPOCH = HttpHeaders.createOptimized("x-synap-member-epoch");
+
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
     public static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 

@@ -6,6 +6,7 @@ import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaStatus;
+import io.synap.server.cluster.forwarding.ForwardedChannel;
 import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.ReplicationStatusReport;
@@ -13,6 +14,8 @@ import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberSessionTable;
+import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -89,12 +92,19 @@ public final class RespReplicationCommands {
 
     /** Servers that want to follow this one ask for the port; everything else is for replicas of Redis. */
     private void port(RespCommandContext call) {
-        if (call.is(1, RespLeaderForwarder.FORWARDED) && call.count() == 8) {
+        if (call.is(1, RespLeaderForwarder.FORWARDED) && (call.count() == 8 || call.count() == 9)) {
             acceptForwarded(call);
             return;
         }
+        if (call.is(1, RespLeaderForwarder.HEARTBEAT) && call.count() == 4) {
+            CompletionStage<Long> epoch =
+                    authenticateMember(call).sessionTable().heartbeat(SessionHeartbeat.parse(call.text(3)));
+            call.connection().suspend().completeAfter(epoch, RespReplyEncoder::integer);
+            return;
+        }
         if (call.is(1, RespLeaderForwarder.FRAMED) && call.count() == 4) {
-            requireMember(call);
+            var _ = authenticateMember(call);
+            requireLeader();
             call.connection().client().endHandshake();
             call.connection().route().acceptRelay(RespClientState.ReplyMode.valueOf(call.text(3)));
             call.reply().ok();
@@ -113,11 +123,15 @@ public final class RespReplicationCommands {
         call.reply().integer(replication.state().port());
     }
 
-    private void requireMember(RespCommandContext call) {
+    private LeaderTracker authenticateMember(RespCommandContext call) {
         LeaderTracker leadership = node.leadership();
         if (leadership == null || !leadership.isValidToken(call.text(2))) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
         }
+        return leadership;
+    }
+
+    private void requireLeader() {
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
@@ -125,7 +139,14 @@ public final class RespReplicationCommands {
 
     /** Another member forwards the connection of a client, and says what is known about it. */
     private void acceptForwarded(RespCommandContext call) {
-        requireMember(call);
+        MemberSessionTable sessions = authenticateMember(call).sessionTable();
+        requireLeader();
+        if (call.count() == 9
+                && !ForwardedChannel.admit(
+                        sessions, call.text(8), call.connection().channel(), () -> false)) {
+            call.connection().closeWhenSent();
+            throw new SynapException(ErrorCode.NO_LEADER, "the ticket of the forwarding member is not valid any more");
+        }
         RespClientState client = call.connection().client();
         client.forwarded(call.text(3));
         client.resp3(call.is(4, "3"));

@@ -1,0 +1,129 @@
+package io.synap.server.transport.http;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.forwarding.ForwardedChannel;
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.socket.HttpClientFactory;
+import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient;
+import io.synap.server.core.topology.SessionHeartbeat;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Sends and answers the heartbeats of member sessions, and checks the tickets of forwarded requests. Confined to one event loop. */
+final class HttpMemberSessions {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpMemberSessions.class);
+    private static final String REFUSED = "refused";
+
+    private final LeaderTracker leadership;
+    private final Context context;
+    private final PeerTls tls;
+    private final HttpConnectionTracker connections;
+    private final HttpClient client;
+
+    HttpMemberSessions(LeaderTracker leadership, Context context, PeerTls tls, HttpConnectionTracker connections) {
+        this.leadership = leadership;
+        this.context = context;
+        this.tls = tls;
+        this.connections = connections;
+        HttpClientOptions options = new HttpClientOptions()
+                .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
+        this.client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
+        leadership.sessionClient().useHttp(LeaderRouter.heartbeatsOn(context, this::send));
+    }
+
+    /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */
+    static boolean isRefusal(HttpClientResponse response) {
+        return REFUSED.equals(response.getHeader(HeaderNames.MEMBER_EPOCH));
+    }
+
+    private Future<Long> send(Server leader, SessionHeartbeat heartbeat) {
+        RequestOptions options =
+                MemberLinkHandshake.requestTo(leader, tls).putHeader(HeaderNames.MEMBER_HEARTBEAT, heartbeat.text());
+        return client.request(options)
+                .compose(request ->
+                        request.exceptionHandler(HttpMemberSessions::logFailure).send())
+                .map(response -> epochOf(response.exceptionHandler(HttpMemberSessions::logFailure)));
+    }
+
+    private static void logFailure(Throwable cause) {
+        LOG.debug("the heartbeat of a member session has failed", cause);
+    }
+
+    private static long epochOf(HttpClientResponse response) {
+        if (isRefusal(response)) {
+            throw new SynapException(ErrorCode.NO_LEADER);
+        }
+        String epoch = response.getHeader(HeaderNames.MEMBER_EPOCH);
+        return epoch == null ? MemberSessionClient.NO_EPOCH : Long.parseLong(epoch);
+    }
+
+    /** Answers a heartbeat, or refuses a request whose ticket is not valid. Returns false for a request that is to be executed. */
+    boolean intercept(HttpServerRequest request) {
+        String token = request.getHeader(HeaderNames.MEMBER);
+        if (token == null) {
+            return false;
+        }
+        // A member of an earlier version would forward this header from a client, together with its own token.
+        boolean isForClient = request.getHeader(HeaderNames.FORWARDED_FOR) != null;
+        String heartbeat = isForClient ? null : request.getHeader(HeaderNames.MEMBER_HEARTBEAT);
+        if (heartbeat != null && leadership.isValidToken(token)) {
+            answer(request, heartbeat);
+            return true;
+        }
+        String ticket = request.getHeader(HeaderNames.MEMBER_TICKET);
+        // With another token, the epoch is that of an earlier process.
+        if (heartbeat != null || (ticket != null && !(leadership.isValidToken(token) && admit(request, ticket)))) {
+            refuse(request);
+            return true;
+        }
+        return false;
+    }
+
+    private boolean admit(HttpServerRequest request, String ticket) {
+        return ForwardedChannel.admit(
+                leadership.sessionTable(),
+                ticket,
+                VertxInternals.handlerContext(request.connection()).channel(),
+                request.getHeader(HeaderNames.UPGRADE) == null ? request.response()::ended : () -> false);
+    }
+
+    private void answer(HttpServerRequest request, String heartbeat) {
+        connections.detach(request.connection());
+        Future.succeededFuture(heartbeat)
+                .map(SessionHeartbeat::parse)
+                .compose(parsed ->
+                        Future.fromCompletionStage(leadership.sessionTable().heartbeat(parsed), context))
+                .onComplete(
+                        epoch -> request.response()
+                                .putHeader(HeaderNames.MEMBER_EPOCH, epoch.toString())
+                                .end(),
+                        failure -> {
+                            logFailure(failure);
+                            refuse(request);
+                        });
+    }
+
+    private static void refuse(HttpServerRequest request) {
+        request.response()
+                .setStatusCode(ErrorCode.NO_LEADER.httpStatus())
+                .putHeader(HeaderNames.MEMBER_EPOCH, REFUSED)
+                .putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE)
+                .end()
+                .onComplete(_ -> request.connection().close());
+    }
+}

@@ -1,0 +1,92 @@
+package io.synap.server.transport.resp;
+
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient;
+import io.synap.server.core.topology.SessionHeartbeat;
+import io.synap.server.transport.resp.codec.RespRequestEncoder;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.parsetools.RecordParser;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sends the heartbeats of member sessions if this node or its leader serves no HTTP. Confined to one event loop. It keeps its
+ * connection between heartbeats, so that a session outlasts a time in which the leader accepts no further clients.
+ */
+final class RespHeartbeatSender {
+    private static final int REPLY_BYTES_MAX = 512;
+
+    private record IdleSocket(NetSocket socket, long closeTimer) {}
+
+    private final Vertx vertx;
+    private final LeaderRouter route;
+    private final PeerTls tls;
+    private final Map<Server, IdleSocket> idle = new HashMap<>();
+
+    RespHeartbeatSender(Vertx vertx, LeaderRouter route, PeerTls tls) {
+        this.vertx = vertx;
+        this.route = route;
+        this.tls = tls;
+    }
+
+    /** See {@link MemberSessionClient.Transport#send}. */
+    Future<Long> send(Server leader, SessionHeartbeat heartbeat) {
+        List<String> command = List.of("REPLCONF", RespLeaderForwarder.HEARTBEAT, leader.token(), heartbeat.text());
+        return socketTo(leader)
+                .compose(socket -> call(socket, command)
+                        .map(RespHeartbeatSender::epochOf)
+                        .onComplete(_ -> keep(leader, socket), _ -> socket.close()));
+    }
+
+    private Future<NetSocket> socketTo(Server leader) {
+        IdleSocket kept = idle.remove(leader);
+        if (kept != null) {
+            vertx.cancelTimer(kept.closeTimer);
+            return Future.succeededFuture(kept.socket);
+        }
+        return Future.future(opened -> route.connect(
+                leader,
+                leader.ports().resp(),
+                tls.connection(),
+                opened::complete,
+                () -> opened.fail("the leader cannot be reached")));
+    }
+
+    private static Future<Buffer> call(NetSocket socket, List<String> command) {
+        Promise<Buffer> reply = Promise.promise();
+        socket.closeHandler(_ -> reply.tryFail("the leader has closed the connection"));
+        socket.handler(RecordParser.newDelimited("\r\n")
+                .maxRecordSize(REPLY_BYTES_MAX)
+                .exceptionHandler(reply::tryFail)
+                .handler(reply::tryComplete));
+        return socket.write(Buffer.buffer(RespRequestEncoder.encode(command)))
+                .compose(_ -> reply.future())
+                .timeout(LeaderRouter.CONNECT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+    }
+
+    private static long epochOf(Buffer reply) {
+        String line = reply.toString();
+        if (line.startsWith(":")) {
+            return Long.parseLong(line.substring(1));
+        }
+        if (line.startsWith("-ERR Unrecognized REPLCONF option")) {
+            return MemberSessionClient.NO_EPOCH;
+        }
+        throw new IllegalStateException("the leader refuses the heartbeat: " + line);
+    }
+
+    private void keep(Server leader, NetSocket socket) {
+        long millis = TimeUnit.SECONDS.toMillis(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
+        IdleSocket kept = new IdleSocket(socket, vertx.setTimer(millis, _ -> socket.close()));
+        idle.put(leader, kept);
+        socket.closeHandler(_ -> idle.remove(leader, kept));
+    }
+}

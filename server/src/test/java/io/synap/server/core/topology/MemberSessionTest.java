@@ -1,0 +1,225 @@
+package io.synap.server.core.topology;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.replication.replica.ClientPorts;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberSessionClient.Ticket;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Members of shard group 1 and the session table of group 2's leader, with a clock that the test advances. */
+class MemberSessionTest {
+    private static final Server LEADER = new Server("m1", "localhost", new ClientPorts(1, 2), "token", 2);
+
+    private long nanos;
+    private long incarnations;
+    private boolean partitioned;
+    private final MemberSessionTable table = new MemberSessionTable(() -> nanos);
+    private final List<SessionHeartbeat> sent = new ArrayList<>();
+    private final List<Ticket> closed = new ArrayList<>();
+    private CompletableFuture<Void> closing = CompletableFuture.completedFuture(null);
+    private final MemberSessionClient member = start("n1");
+
+    private MemberSessionClient start(String name) {
+        MemberSessionClient client = new MemberSessionClient(name, () -> nanos, () -> --incarnations);
+        client.useHttp((_, heartbeat) -> {
+            sent.add(heartbeat);
+            return partitioned
+                    ? CompletableFuture.failedFuture(new IOException("timeout"))
+                    : CompletableFuture.completedFuture(heartbeat.text())
+                            .thenCompose(text -> table.heartbeat(SessionHeartbeat.parse(text)));
+        });
+        return client;
+    }
+
+    private static CompletableFuture<Ticket> ticket(MemberSessionClient client) {
+        return client.ticket(LEADER, 1, true);
+    }
+
+    private boolean admits(Ticket ticket) {
+        MemberSessionTable.Connection connection = () -> {
+            closed.add(ticket);
+            return closing;
+        };
+        return table.admit(Objects.requireNonNull(ticket.text()), connection) != null;
+    }
+
+    private Ticket connect(MemberSessionClient client) {
+        Ticket ticket = ticket(client).resultNow();
+        assertThat(admits(ticket)).isTrue();
+        return ticket;
+    }
+
+    private void advanceSeconds(int seconds, Ticket... inUse) {
+        for (int i = 0; i < seconds; i++) {
+            nanos += TimeUnit.SECONDS.toNanos(1);
+            Stream.of(inUse).forEach(Ticket::renew);
+            table.expire();
+            member.tick();
+        }
+    }
+
+    @Test
+    void nextTicketWaitsUntilTheRevokedConnectionIsClosed() {
+        Ticket lost = connect(member);
+        connect(member);
+        closing = new CompletableFuture<>();
+
+        lost.revoke();
+        CompletableFuture<Ticket> next = ticket(member);
+
+        assertThat(closed).containsExactly(lost);
+        assertThat(next).isNotDone();
+        closing.complete(null);
+        assertThat(admits(next.resultNow())).isTrue();
+    }
+
+    @Test
+    void heartbeatThatPrecedesARevocationDoesNotConfirmIt() {
+        Ticket first = connect(member);
+        Ticket second = connect(member);
+        CompletableFuture<Void> firstClosing = new CompletableFuture<>();
+        closing = firstClosing;
+        first.revoke();
+        closing = new CompletableFuture<>();
+        second.revoke();
+        CompletableFuture<Ticket> next = ticket(member);
+
+        firstClosing.complete(null);
+
+        assertThat(next).isNotDone();
+    }
+
+    @Test
+    void revokedTicketsThatArriveLateAreRefusedHoweverManyThereAre() {
+        List<Ticket> late = Stream.generate(() -> ticket(member).resultNow())
+                .limit(MemberSessionTable.REVOKED_MAX + 10)
+                .toList();
+        partitioned = true;
+        late.forEach(Ticket::revoke);
+        assertThat(ticket(member)).isCompletedExceptionally();
+
+        partitioned = false;
+        connect(member);
+
+        assertThat(late).noneMatch(this::admits);
+        assertThat(sent).allMatch(each -> each.revoked().size() <= MemberSessionClient.REVOCATIONS_PER_HEARTBEAT);
+    }
+
+    @Test
+    void silentMemberLosesItsEpochAndLearnsThatAfterThePartition() {
+        Ticket waiting = connect(member);
+        Ticket late = ticket(member).resultNow();
+        advanceSeconds(60, waiting);
+        partitioned = true;
+        advanceSeconds(10, waiting);
+        assertThat(closed).isEmpty();
+
+        advanceSeconds(1, waiting);
+        assertThat(closed).containsExactly(waiting);
+
+        advanceSeconds(120, waiting);
+        partitioned = false;
+        connect(member);
+        assertThat(admits(late)).isFalse();
+        assertThat(waiting.renew()).isFalse();
+    }
+
+    @Test
+    void pauseOfTheLeaderEndsNoSession() {
+        connect(member);
+
+        nanos += TimeUnit.MINUTES.toNanos(1);
+        table.expire();
+
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void restartEndsTheSessionAndALateHeartbeatDoesNotReviveIt() {
+        Ticket before = connect(member);
+        Ticket late = ticket(member).resultNow();
+        advanceSeconds(1);
+        SessionHeartbeat delayed = sent.getLast();
+
+        connect(start("n1"));
+        table.heartbeat(delayed).join();
+
+        assertThat(closed).containsExactly(before);
+        assertThat(admits(late)).isFalse();
+    }
+
+    @Test
+    void membersOfDifferentGroupsCanHaveOneName() {
+        connect(member);
+
+        start("n1").ticket(LEADER, 3, true).join();
+
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void leaderOfALaterTermFencesItsPredecessor() {
+        member.leadsIn(4);
+        Ticket inFlight = connect(member);
+        MemberSessionClient successor = start("n2");
+        connect(successor);
+
+        successor.leadsIn(5);
+
+        assertThat(closed).containsExactly(inFlight);
+        inFlight.revoke();
+        assertThat(ticket(member)).isCompletedExceptionally();
+    }
+
+    @Test
+    void leaderThatTransfersItsLeadershipKeepsItsRequests() {
+        member.leadsIn(4);
+        connect(member);
+        member.leadsIn(SessionHeartbeat.NOT_LEADING);
+        MemberSessionClient successor = start("n2");
+        successor.leadsIn(5);
+
+        connect(successor);
+
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
+    void idleSessionSendsNoHeartbeats() {
+        connect(member);
+        advanceSeconds(15);
+        sent.clear();
+
+        advanceSeconds(5);
+
+        assertThat(sent).isEmpty();
+        connect(member);
+    }
+
+    @Test
+    void leaderWithoutSessionsIsUsedOnlyBelowTheFeatureLevel() {
+        member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
+
+        assertThat(member.ticket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
+        assertThat(member.ticket(LEADER, 1, true)).isCompletedExceptionally();
+    }
+
+    @Test
+    void malformedTicketsAndHeartbeatsAreRefused() {
+        connect(member);
+        for (String text : List.of("", ".", "1", "1.x", "1.-1", "0;1;true;0;x;n1")) {
+            assertThat(table.admit(text, () -> closing)).isNull();
+            assertThatThrownBy(() -> SessionHeartbeat.parse(text)).isInstanceOf(SynapException.class);
+        }
+    }
+}
