@@ -22,6 +22,7 @@ final class LateDeliveryProxy implements AutoCloseable {
         final CompletableFuture<Void> serverClosed = new CompletableFuture<>();
         volatile String start = "";
         volatile boolean halfOpen;
+        final CompletableFuture<String> firstResponse = new CompletableFuture<>();
 
         Connection(Socket client, Socket server) {
             this.client = client;
@@ -72,6 +73,13 @@ final class LateDeliveryProxy implements AutoCloseable {
         late.connection.serverClosed.join();
     }
 
+    /** Sends those bytes, which are the first of their connection, and returns the start of the response. */
+    String deliverHandshake() throws IOException {
+        Delayed late = delayed.join();
+        late.connection.server.getOutputStream().write(late.bytes);
+        return late.connection.firstResponse.join();
+    }
+
     /** Drops the clients of such connections. */
     void dropClients(String start) throws IOException {
         for (Connection each : connections) {
@@ -109,6 +117,8 @@ final class LateDeliveryProxy implements AutoCloseable {
             for (int length; (length = from.getInputStream().read(buffer)) >= 0; ) {
                 if (from.equals(connection.client)) {
                     inspect(connection, Arrays.copyOf(buffer, length));
+                } else {
+                    connection.firstResponse.complete(new String(buffer, 0, length, StandardCharsets.ISO_8859_1));
                 }
                 if (partitioned) {
                     connection.halfOpen = true;

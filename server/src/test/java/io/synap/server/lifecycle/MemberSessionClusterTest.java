@@ -13,11 +13,13 @@ import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLinks.Event;
+import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterAll;
@@ -149,7 +151,7 @@ class MemberSessionClusterTest {
         assertNext(consumer, "first");
         call("queue.publish", "{'queue':'work','payload':'second'}");
 
-        http.deliver();
+        assertThat(http.deliverHandshake()).startsWith("HTTP/1.1 503");
 
         assertThat(call("queue.receive", "{'queue':'work','consumer':'other'}").toString())
                 .contains("second");
@@ -187,6 +189,24 @@ class MemberSessionClusterTest {
         }
         redis(follower).close();
         assertThat(waiters("jobs")).isZero();
+    }
+
+    @Test
+    void heartbeatNeedsTheTokenAndPassesAClientPause() throws Exception {
+        String heartbeat = new SessionHeartbeat("spare", ShardGroupTopology.OWN, 1, true, 0, List.of()).text();
+        try (RespClient admin = redis(leader.name());
+                RespClient member = new RespClient(leader.ports().resp(), 20_000)) {
+            assertThat(admin.call("CLIENT", "PAUSE", "600000")).isEqualTo("OK");
+            try {
+                assertThat(member.call("REPLCONF", "SYNAP-HEARTBEAT", "wrong", heartbeat))
+                        .asString()
+                        .contains("WRONGPASS");
+                assertThat(member.call("REPLCONF", "SYNAP-HEARTBEAT", leader.token(), heartbeat))
+                        .isInstanceOf(Long.class);
+            } finally {
+                assertThat(admin.call("CLIENT", "UNPAUSE")).isEqualTo("OK");
+            }
+        }
     }
 
     @Test
