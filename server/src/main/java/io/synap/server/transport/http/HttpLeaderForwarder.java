@@ -129,7 +129,7 @@ final class HttpLeaderForwarder {
                 } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
                     again.run();
                 } else {
-                    Runnable repeat = () -> repeat(ShardGroupTopology.LEADER, again);
+                    Runnable repeat = () -> repeat(exchange, ShardGroupTopology.LEADER, again);
                     open(exchange, leader, options(exchange, leader), HttpLeaderForwarder::pipe, again, repeat);
                 }
             }
@@ -177,7 +177,7 @@ final class HttpLeaderForwarder {
                 if (!isGone(exchange)) {
                     RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, passed + "+");
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
-                    sendToGroup(exchange, leader, options, again, () -> repeat(shard, again));
+                    open(exchange, leader, options, HttpLeaderForwarder::sendBody, again, () -> repeat(exchange, shard, again));
                 }
             }
         });
@@ -187,22 +187,14 @@ final class HttpLeaderForwarder {
     private abstract class RepeatableRequest implements LeaderRouter.Request {
         private int repeats;
 
-        /** The timeout for finding a leader starts again, because a long poll can have used it up at the former one. */
-        void repeat(int shard, Runnable again) {
-            if (repeats++ < TIMEOUT_RESTARTS_MAX) {
+        /** Only a long poll gets another timeout for finding a leader, because it can have used it up at the former one. */
+        void repeat(HttpServerExchange exchange, int shard, Runnable again) {
+            if (exchange.dispatcher.routing.waits(exchange) && repeats++ < TIMEOUT_RESTARTS_MAX) {
                 route.find(shard, this);
             } else {
                 again.run();
             }
         }
-    }
-
-    private void sendToGroup(
-            HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again, Runnable repeat) {
-        if (!exchange.opensSocket) {
-            options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
-        }
-        open(exchange, leader, options, HttpLeaderForwarder::sendBody, again, repeat);
     }
 
     /** Gets a ticket and a connection, and sends the request. */
@@ -301,7 +293,8 @@ final class HttpLeaderForwarder {
     }
 
     private RequestOptions options(HttpServerExchange exchange, Server leader) {
-        return EndToEndHeaders.toLeader(exchange, leader, tls.connection(), replies.recorder);
+        return EndToEndHeaders.toLeader(exchange, leader, tls.connection(), replies.recorder)
+                .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
     }
 
     /** The body of another request would be dropped. */

@@ -88,6 +88,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     private long fenceMillis;
 
+    /** The input up to this offset has waited for a leader in vain. Its requests fail together, not after one timeout each. */
+    private long timedOutBytes = Long.MIN_VALUE;
+
     /** A protocol error that has to follow the replies of the upstream. */
     private @Nullable SynapException malformed;
 
@@ -148,6 +151,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             }
             return frames.isReleasing() ? await() : Decision.DISPATCH;
         }
+        leaderMissing = client.bytesIn() - (inputEnd - end) <= timedOutBytes;
         if (upstream == null && !(node.isBehindLeader() && links.isEnabled())) {
             leaderMissing &= node.isBehindLeader();
             refusedHere = false;
@@ -174,7 +178,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         return switch (kind) {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
-            case SUBSCRIBE, UNFENCED, RESET, BLOCKING_READ, READ ->
+            case UNFENCED, RESET -> serve(kind, client.bytesIn() - (inputEnd - end), links);
+            case SUBSCRIBE, BLOCKING_READ, READ ->
                 leaderMissing ? Decision.DISPATCH : serve(kind, client.bytesIn() - (inputEnd - end), links);
         };
     }
@@ -368,7 +373,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** The waiting request is decided again. */
     void stay(boolean withoutLeader) {
-        leaderMissing = withoutLeader;
+        timedOutBytes = withoutLeader ? client.bytesIn() : Long.MIN_VALUE;
         connection.stops().resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
