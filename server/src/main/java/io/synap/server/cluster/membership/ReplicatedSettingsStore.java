@@ -51,11 +51,12 @@ public final class ReplicatedSettingsStore {
     /** Orders the writes of the record. */
     private final ReentrantLock writing = new ReentrantLock();
     /** Guarded by {@link #writing}. */
-    private final RpcAttempts attempts = new RpcAttempts();
+    private final RpcAttempts attempts;
 
     /** Applies the stored settings and their later changes, if the node belongs to a cluster. */
     public ReplicatedSettingsStore(DataNode node, LiveSettings live) {
         this.node = node;
+        this.attempts = new RpcAttempts(node, "settings");
         this.live = live;
         if (node.leadership() != null) {
             live.timeBy(node.time().wall());
@@ -121,6 +122,11 @@ public final class ReplicatedSettingsStore {
         } catch (SynapException refused) {
             if (refused.code() == ErrorCode.FEATURE_NOT_READY || refused.code() == ErrorCode.NOT_SUPPORTED) {
                 return false;
+            }
+            if (refused.code() == ErrorCode.NO_LEADER) {
+                // NO_LEADER would say that nothing has changed, but an attempt without a response can still arrive.
+                throw new SynapException(
+                        ErrorCode.LEADER_LOST, refused.getMessage() + "; the change may still take effect");
             }
             throw refused;
         }

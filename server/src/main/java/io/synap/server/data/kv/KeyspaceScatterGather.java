@@ -65,7 +65,7 @@ public final class KeyspaceScatterGather {
             out.writeInt(access.groups().self());
             out.writeLong(questions.node().time().now() + LeaderTracker.WAIT_MILLIS_MAX);
         });
-        RpcAttempts flushes = new RpcAttempts();
+        RpcAttempts flushes = new RpcAttempts(questions.node(), "flush");
         questions.onShards(FLUSH, (access, shards, question, out) -> {
             if (flushes.isSuperseded(question)) {
                 out.writeLong(0);

@@ -2,6 +2,8 @@ package io.synap.server.data.topic;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.sharding.RpcAttempts;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -11,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * One request to the {@link SharedTopicCoordinator}, with retries during a failover or a migration. It holds no thread between
@@ -42,6 +45,7 @@ final class CoordinatorCall {
     private final Request request;
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    private final Supplier<byte[]> attemptId = RpcAttempts.newRequest();
     private boolean mayHaveBegun;
 
     CoordinatorCall(ScatterGather cluster, String kind, Request request) {
@@ -58,7 +62,7 @@ final class CoordinatorCall {
 
     private void attempt() {
         try {
-            var _ = cluster.start(JOBS, _ -> cluster.call(ShardGroupTopology.FIRST, kind, request.body(mayHaveBegun)))
+            var _ = cluster.start(JOBS, _ -> cluster.call(ShardGroupTopology.FIRST, kind, nextBody()))
                     .whenComplete((_, failed) -> {
                         if (failed == null) {
                             result.complete(true);
@@ -69,6 +73,13 @@ final class CoordinatorCall {
         } catch (SynapException noThread) {
             onFailure(noThread);
         }
+    }
+
+    private byte[] nextBody() throws IOException {
+        return ShardGroupRpcCodec.bytes(out -> {
+            out.write(request.body(mayHaveBegun));
+            out.write(attemptId.get());
+        });
     }
 
     private void onFailure(Throwable failed) {

@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.server.cluster.sharding.ColocationRules;
+import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
@@ -71,6 +72,7 @@ public final class SharedTopicCoordinator {
     private final ShardGroupTopology groups;
     private final SharedTopicTable table;
     private final SharedTopicCopyStore store;
+    private final RpcAttempts attempts;
     private final ReentrantLock lock = new ReentrantLock();
 
     /** Guarded by the lock. */
@@ -95,6 +97,7 @@ public final class SharedTopicCoordinator {
         this.table = groups.sharedTopics();
         this.random = node.newRandom();
         this.store = new SharedTopicCopyStore(rpcClient);
+        this.attempts = new RpcAttempts(node, "topics");
     }
 
     /** Registers this member's handlers for all RPCs about topics, and starts the background thread. */
@@ -103,12 +106,21 @@ public final class SharedTopicCoordinator {
         coordinator.store.serve();
         TopicPartExecutor.serve(rpcClient, limits, coordinator.store);
         RemotePartitionStats.serve(rpcClient);
-        coordinator.on(CREATE, in -> coordinator.create(SharedTopic.read(in)));
-        coordinator.on(
-                DELETE,
-                in -> coordinator.delete(Bytes.of(ShardGroupRpcCodec.bytes(in)), in.readLong(), in.readBoolean()));
-        coordinator.on(
-                ColocationRules.SHARE_TOPICS, in -> coordinator.share(ShardGroupRpcCodec.names(in), in.readInt()));
+        coordinator.on(CREATE, in -> {
+            SharedTopic wanted = SharedTopic.read(in);
+            return () -> coordinator.create(wanted);
+        });
+        coordinator.on(DELETE, in -> {
+            Bytes name = Bytes.of(ShardGroupRpcCodec.bytes(in));
+            long id = in.readLong();
+            boolean isRepeat = in.readBoolean();
+            return () -> coordinator.delete(name, id, isRepeat);
+        });
+        coordinator.on(ColocationRules.SHARE_TOPICS, in -> {
+            List<Bytes> names = ShardGroupRpcCodec.names(in);
+            int target = in.readInt();
+            return () -> coordinator.share(names, target);
+        });
         // A group that was restored from a backup has another leader, or had none in between.
         coordinator.groups.onChange(coordinator::invalidate);
         coordinator.node.onRoleChange(coordinator::invalidate);
@@ -125,16 +137,25 @@ public final class SharedTopicCoordinator {
 
     @FunctionalInterface
     private interface Change {
-        void make(DataInputStream request) throws IOException, InterruptedException;
+        void make() throws IOException, InterruptedException;
     }
 
-    private void on(String kind, Change change) {
+    @FunctionalInterface
+    private interface ChangeReader {
+        Change read(DataInputStream request) throws IOException;
+    }
+
+    private void on(String kind, ChangeReader reader) {
         rpcClient.on(kind, request -> {
             if (!lock.tryLock(LOCK_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.NO_LEADER, "another change of a topic waits for a shard group");
             }
             try {
-                change.make(request);
+                Change change = reader.read(request);
+                if (attempts.isSuperseded(request)) {
+                    throw new IOException("a later attempt of this change has arrived before");
+                }
+                change.make();
             } finally {
                 lock.unlock();
                 changed.release();

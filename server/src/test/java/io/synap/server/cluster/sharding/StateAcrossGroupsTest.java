@@ -79,7 +79,7 @@ class StateAcrossGroupsTest {
             groups.stop(1);
             Callable<String> change = () -> groups.request(2, "PUT", "/config/memory.policy", "{\"value\":\"\"}");
             assertThat(clients.invokeAll(List.of(change, change), 19, TimeUnit.SECONDS))
-                    .allSatisfy(reply -> assertThat(reply.get()).contains("NO_LEADER"));
+                    .allSatisfy(reply -> assertThat(reply.get()).contains("LEADER_LOST"));
         }
     }
 
