@@ -54,7 +54,7 @@ class Session:
 class Call:
     """One command. A `transient` call is dropped with its connection."""
 
-    id = number = refusals = 0
+    id = number = attempts = refusals = 0
     session: Session | None = None
     due = 0.0
     """The end of its backoff."""
@@ -91,6 +91,7 @@ class Call:
             payload = {name: value for name, value in payload.items() if name != "wait_ms"}
         self._text = to_json({"command": name, **(envelope or {}), "payload": payload})
         self._has_arguments = bool(payload)
+        self._retry_id = secrets.token_hex(16).encode() if name in IDEMPOTENT else b""
 
     @property
     def size(self) -> int:
@@ -108,6 +109,10 @@ class Call:
         head, text = b'{"request_id":"%d",' % self.id, self._text[1:]
         if session := self.session:
             head += b'"session":"%s","number":%d,"answered_below":%d,' % (session.id, self.number, session.lowest)
+        if self._retry_id:
+            head += b'"retry_id":"%s",' % self._retry_id
+        if session or self._retry_id:
+            head += b'"attempt":%d,' % self.attempts
         if wait_millis:
             return head + text[:-2] + b"," * self._has_arguments + b'"wait_ms":%d}}' % wait_millis
         return head + text
@@ -203,6 +208,7 @@ class Calls:
                 return None
             del queue[call.id]
             call.in_flight = True
+            call.attempts += 1
             if wait_millis:
                 self._waits.add(call)
             return call.message(wait_millis)

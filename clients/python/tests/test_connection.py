@@ -1,12 +1,14 @@
 """Connections that break, fall silent or are refused."""
 
 import asyncio
+import json
 import socket
 import ssl
 import subprocess
 import threading
 import time
 import unittest
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from shutil import which
 from unittest.mock import patch
@@ -48,6 +50,26 @@ class CallTest(ClientTest):
         self.assertEqual(self.distant.kv.get(self.name), "1")
         self.distant.close()
         self.assertEqual((states.count("reconnecting"), states[-1]), (4, "closed"))
+
+    def test_original_that_arrives_after_its_retry_changes_nothing(self) -> None:
+        def deliver(message: bytes | None) -> str | None:
+            headers = {"content-type": "application/json"}
+            request = urllib.request.Request(f"{self.server.url}/api/v1/command", message, headers)
+            with urllib.request.urlopen(request, timeout=LIMIT) as response:
+                code: str | None = json.load(response)["code"]
+                return code
+
+        self.client.queues.create(self.name)
+        calls = Calls(lambda: None, BACKOFF, 1024)
+        calls.add(Call("kv.del", {"key": self.name}))
+        calls.add(Call("queue.pause", {"queue": self.name}))
+        originals = list(iter(calls.next_message, None))
+        calls.connection_lost("the test has ended it")
+        self.assertEqual([deliver(retry) for retry in iter(calls.next_message, None)], [None, None])
+        self.client.kv.set(self.name, "later")
+
+        self.assertEqual([deliver(each) for each in originals], [None, "SESSION_NUMBER_PASSED"])
+        self.assertEqual(self.client.kv.get(self.name), "later")
 
     def test_write_that_the_member_could_not_repeat_is_not_repeated(self) -> None:
         self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"LEADER_LOST")

@@ -1,6 +1,7 @@
 import { IDEMPOTENT, NUMBERED, READS } from './commands.js';
 import { type CommandOptions, type Envelope, envelopeOf } from './envelope.js';
 import { SynapError, closedError, messageOf, report, unanswered } from './errors.js';
+import { randomId } from './json.js';
 import { type Answer, type Cancel, type Channel, type LinkUser, errorOf, warnOfIgnored } from './link.js';
 import { backoff, onAbort, timeoutOf, waitOf } from './options.js';
 import { REMOVES, reverseOf } from './removals.js';
@@ -20,6 +21,9 @@ interface Call extends Envelope {
   /** The server-side timeout of a blocking call. */
   waitMs: number;
   sequence?: Sequence;
+  /** All attempts of an idempotent write share it, so that the server refuses one that arrives after a later one. */
+  retryId?: string;
+  attempts: number;
   sent: boolean;
   firstSentAt?: number;
   /** An earlier attempt can have been executed. */
@@ -160,6 +164,7 @@ export class Calls implements LinkUser {
         command,
         args,
         waitMs: waitOf(args),
+        attempts: 0,
         sent: false,
         doubt: false,
         finish: (error, result) => {
@@ -228,7 +233,9 @@ export class Calls implements LinkUser {
     call.sent = true;
     call.firstSentAt ??= Date.now();
     if (NUMBERED.test(call.command)) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
-    call.cancel = this.#link.send(call.fields + (call.sequence?.fields() ?? ''), (answer) => {
+    else if (IDEMPOTENT.test(call.command)) call.retryId ??= randomId();
+    call.attempts++;
+    call.cancel = this.#link.send(call.fields + attemptFields(call), (answer) => {
       if (call.waitMs) this.#waiting--;
       if (this.#pending.has(call)) this.#answered(call, answer);
       else if (answer.success && REMOVES.test(call.command)) this.#restore(call, answer.payload as Fields);
@@ -329,6 +336,12 @@ export class Calls implements LinkUser {
   #fail(call: Call, { code, message, cause }: Failure): void {
     call.finish(unanswered(code, message, inDoubt(call), cause));
   }
+}
+
+/** The fields of the envelope that identify an attempt of a write, with a leading comma. */
+function attemptFields({ sequence, retryId, attempts }: Call): string {
+  const request = retryId ? `,"retry_id":"${retryId}"` : sequence?.fields();
+  return request ? `${request},"attempt":${attempts}` : '';
 }
 
 /** Whether a repeat must not follow later writes. A group membership that is renewed too late expires again. */

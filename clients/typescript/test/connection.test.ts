@@ -16,6 +16,23 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     expect(await synap.kv.get(key)).toBe('1');
   });
 
+  test('an original that arrives after its retry changes nothing', async () => {
+    const [[synap, proxy], key] = [await proxied({ transport }), name()];
+    await synap.queues.create(key);
+    const deliverDelete = proxy.delayNextRequest();
+    await synap.kv.delete(key);
+    await client().kv.set(key, 'later');
+    const deliverPause = proxy.delayNextRequest();
+    await synap.command('queue.pause', { queue: key });
+    await synap.command('queue.resume', { queue: key });
+
+    await deliverDelete();
+    await deliverPause();
+
+    expect(await synap.kv.get(key)).toBe('later');
+    expect(JSON.stringify(await synap.command('queue.stats', { queue: key }))).toContain('"paused":false');
+  });
+
   test('a write without a session is not repeated, and its error says so', async () => {
     const [synap, proxy] = await proxied({ transport });
     proxy.cutBefore('subscribers_matched');

@@ -17,6 +17,8 @@ export interface Proxy {
   unblock(): void;
   /** Ends the next connection on which the server sends this text, before the client receives it. */
   cutBefore(text: string): void;
+  /** Holds the next bytes of a client and disconnects it. The result delivers them, and waits for the server's reply. */
+  delayNextRequest(): () => Promise<void>;
   /** Gives the server's errors with this code a code that is not longer. */
   renameError(code: string, other: string): void;
 }
@@ -27,6 +29,7 @@ export async function startProxy(target: string): Promise<Proxy> {
   let blocked = false;
   let mark: string | undefined;
   let rename: ((chunk: Buffer) => void) | undefined;
+  let delay: ((server: Socket, request: Buffer) => void) | undefined;
   const accept = (client: Socket) => {
     proxy.accepted++;
     if (blocked) return void client.destroy();
@@ -39,7 +42,12 @@ export async function startProxy(target: string): Promise<Proxy> {
     const pair = { muted: false, end };
     pairs.add(pair);
     for (const socket of [client, server]) socket.on('error', end).on('close', end);
-    client.on('data', (chunk) => server.writable && server.write(chunk));
+    client.on('data', (chunk: Buffer) => {
+      if (!delay) return void (server.writable && server.write(chunk));
+      delay(server, chunk);
+      delay = undefined;
+      client.off('close', end).destroy();
+    });
     server.on('data', (chunk) => {
       rename?.(chunk);
       const at = mark === undefined ? -1 : chunk.indexOf(mark);
@@ -64,6 +72,14 @@ export async function startProxy(target: string): Promise<Proxy> {
     },
     unblock: () => (blocked = false),
     cutBefore: (text) => (mark = text),
+    delayNextRequest() {
+      const held = new Promise<[Socket, Buffer]>((resolve) => (delay = (...both) => resolve(both)));
+      return async () => {
+        const [server, request] = await held;
+        server.write(request);
+        await once(server, 'data');
+      };
+    },
     renameError(code, other) {
       rename = (chunk) => {
         for (let at; (at = chunk.indexOf(`"${code}"`)) >= 0;) chunk.write(`"${other}"`.padEnd(code.length + 2), at);

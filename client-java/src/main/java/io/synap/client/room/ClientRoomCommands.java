@@ -47,9 +47,9 @@ final class ClientRoomCommands {
     static final Command GROUP_DELETE = Command.once("group.delete");
     static final Command GROUP_LIST = Command.repeatable("group.list");
     static final Command GROUP_STATS = Command.repeatable("group.stats");
-    static final Command GROUP_JOIN = Command.repeatable("group.join");
+    static final Command GROUP_JOIN = Command.renewal("group.join");
     static final Command GROUP_LEAVE = Command.once("group.leave");
-    static final Command GROUP_HEARTBEAT = Command.repeatable("group.heartbeat");
+    static final Command GROUP_HEARTBEAT = Command.renewal("group.heartbeat");
     static final Command GROUP_ASSIGNMENT = Command.repeatable("group.assignment");
     static final Command GROUP_COMMIT = Command.inSession("group.commit");
     static final Command GROUP_OFFSETS = Command.repeatable("group.offsets");

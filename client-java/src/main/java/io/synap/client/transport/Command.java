@@ -18,12 +18,18 @@ public final class Command {
     private final byte[] encoded;
     private final Retry retry;
     private final boolean ordered;
+    private final boolean fenced;
 
     private Command(String name, Retry retry, boolean ordered) {
+        this(name, retry, ordered, false);
+    }
+
+    private Command(String name, Retry retry, boolean ordered, boolean fenced) {
         this.name = name;
         this.encoded = Frames.command(name);
         this.retry = retry;
         this.ordered = ordered;
+        this.fenced = fenced;
     }
 
     /** A command that only reads, or whose repeat is harmless also after later writes. */
@@ -33,7 +39,12 @@ public final class Command {
 
     /** A write that has the same effect twice, unless a later write lies between the attempts. */
     public static Command idempotent(String name) {
-        return new Command(name, Retry.FREELY, true);
+        return new Command(name, Retry.FREELY, true, true);
+    }
+
+    /** An idempotent write whose effect expires, so that it may be repeated after later writes. */
+    public static Command renewal(String name) {
+        return new Command(name, Retry.FREELY, false, true);
     }
 
     /** A command that changes data and that the server executes once within a session. */
@@ -58,6 +69,11 @@ public final class Command {
     /** Whether a repeat must not follow later writes of the connection. */
     public boolean isOrdered() {
         return ordered;
+    }
+
+    /** Whether its attempts share a retry ID, so that the server refuses one that arrives after a later one. */
+    public boolean isFenced() {
+        return fenced;
     }
 
     /** The encoded name. The array must not be modified. */

@@ -169,7 +169,9 @@ final class ClientCallSender implements Runnable {
                 call.arguments(),
                 flight.number,
                 call.traceparent(),
-                call.durability().encoded());
+                call.durability().encoded(),
+                flight.nextAttempt(),
+                flight.retryId);
         if (call.mayWait() && call.isAbandoned()) {
             // It was abandoned on its way from the backlog into this frame.
             cancel(call);
@@ -390,7 +392,7 @@ final class ClientCallSender implements Runnable {
                     : SynapClientException.unsent(
                             ClientFault.DEADLINE_PASSED, "the deadline passed while the call waited to be sent");
         }
-        return flight.call.command().retry() == Command.Retry.FREELY
+        return !flight.call.command().isOrdered()
                 ? SynapClientException.repeatable(ClientFault.DEADLINE_PASSED, ClientFault.DEADLINE_PASSED.message())
                 : SynapClientException.of(ClientFault.DEADLINE_PASSED);
     }
@@ -408,7 +410,7 @@ final class ClientCallSender implements Runnable {
     }
 
     private void failClosed(OutboundClientCall flight) {
-        boolean undecided = flight.wasSent() && flight.call.command().retry() != Command.Retry.FREELY;
+        boolean undecided = flight.wasSent() && flight.call.command().isOrdered();
         fail(
                 flight,
                 undecided

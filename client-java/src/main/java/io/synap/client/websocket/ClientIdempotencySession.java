@@ -13,13 +13,17 @@ final class ClientIdempotencySession {
     /** The same as the server's. */
     static final int WINDOW = 4096;
 
-    private final byte[] id = new byte[16];
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final byte[] id = randomId();
     private final BitSet answered = new BitSet(WINDOW);
     private long lowest = 1;
     private long next = 1;
 
-    ClientIdempotencySession() {
-        new SecureRandom().nextBytes(id);
+    static byte[] randomId() {
+        byte[] random = new byte[16];
+        RANDOM.nextBytes(random);
+        return random;
     }
 
     byte[] id() {

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * lock, then the lock of the calls in flight.
  */
 final class OutboundClientCall {
-    /** The maximum size of a request besides its command and arguments: tags, lengths, id and number. */
-    private static final int FRAMING_BYTES_MAX = 48;
+    /** The maximum size of a request besides its command and arguments: tags, lengths, id, number and attempt. */
+    private static final int FRAMING_BYTES_MAX = 56;
+
+    private static final byte[] NO_RETRY_ID = {};
 
     /** The server forgets a session after ten idle minutes. A call that is repeated later could be executed twice. */
     private static final long REPEAT_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
@@ -21,6 +23,11 @@ final class OutboundClientCall {
     final @Nullable WebSocketClientConnection only;
     /** The maximum size in a frame. */
     final int bytes;
+    /** The ID that all attempts of an idempotent write share; empty for other calls. */
+    final byte[] retryId;
+
+    private int attempts;
+
     /** Whether it stepped aside and gets its number before later calls. */
     boolean stoodAside;
     /** Its position among all calls of the client. */
@@ -45,9 +52,11 @@ final class OutboundClientCall {
     OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection only) {
         this.call = call;
         this.only = only;
+        this.retryId = call.command().isFenced() ? ClientIdempotencySession.randomId() : NO_RETRY_ID;
         long size = (long) call.command().encoded().length
                 + call.arguments().size()
                 + call.traceparent().length
+                + retryId.length
                 + FRAMING_BYTES_MAX;
         this.bytes = (int) Math.min(size, Integer.MAX_VALUE);
     }
@@ -63,6 +72,11 @@ final class OutboundClientCall {
         }
     }
 
+    /** Counts an attempt and returns its number; 0 if the server has no use for it. */
+    int nextAttempt() {
+        return isNumbered() || retryId.length > 0 ? ++attempts : 0;
+    }
+
     boolean wasSent() {
         return id != 0;
     }
@@ -71,6 +85,6 @@ final class OutboundClientCall {
     boolean isOver(long now) {
         return call.isDone()
                 || call.deadlineNanos() - now <= 0
-                || (repeated && isNumbered() && now - firstSentNanos > REPEAT_NANOS_MAX);
+                || (repeated && attempts > 0 && now - firstSentNanos > REPEAT_NANOS_MAX);
     }
 }

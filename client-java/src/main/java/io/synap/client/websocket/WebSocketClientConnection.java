@@ -189,7 +189,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     /** Whether only the repeated call was refused, so the first attempt may have been executed. */
     private static boolean isOpen(OutboundClientCall flight, SynapClientException reason) {
         return flight.repeated
-                && flight.isNumbered()
+                && flight.call.command().isOrdered()
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
                         || reason.is(ErrorCode.NO_PERMISSION)
                         || reason.is(ErrorCode.UNAUTHENTICATED));

@@ -69,12 +69,33 @@ public final class Frames {
             long number,
             byte[] traceparent,
             byte[] durability) {
+        request(frame, id, command, arguments, number, traceparent, durability, 0, NONE);
+    }
+
+    /**
+     * Appends one attempt of a request that can be repeated.
+     *
+     * @param attempt from 1; 0 for none
+     * @param retryId the 16 bytes that all attempts of a write without a number share; empty for none
+     */
+    public static void request(
+            WireWriter frame,
+            long id,
+            byte[] command,
+            Arguments arguments,
+            long number,
+            byte[] traceparent,
+            byte[] durability,
+            int attempt,
+            byte[] retryId) {
         int length = 1
                 + WireWriter.varintBytes(id)
                 + WireWriter.fieldBytes(command.length)
                 + arguments.size()
                 + (number == 0 ? 0 : 1 + WireWriter.varintBytes(number))
                 + (traceparent.length == 0 ? 0 : WireWriter.fieldBytes(traceparent.length))
+                + (attempt == 0 ? 0 : 1 + WireWriter.varintBytes(attempt))
+                + (retryId.length == 0 ? 0 : WireWriter.fieldBytes(retryId.length))
                 + durability.length;
         frame.head(ProtobufTags.FRAME_REQUEST, length);
         frame.octet(ProtobufTags.REQUEST_ID);
@@ -89,6 +110,13 @@ public final class Frames {
             frame.field(ProtobufTags.REQUEST_TRACEPARENT, traceparent);
         }
         frame.raw(durability, 0, durability.length);
+        if (attempt != 0) {
+            frame.octet(ProtobufTags.REQUEST_ATTEMPT);
+            frame.varint(attempt);
+        }
+        if (retryId.length > 0) {
+            frame.field(ProtobufTags.REQUEST_RETRY_ID, retryId);
+        }
     }
 
     /** Adds the session of all numbers in the frame, and the number below which all calls were answered. */

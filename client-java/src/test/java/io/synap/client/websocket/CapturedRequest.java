@@ -21,6 +21,8 @@ record CapturedRequest(
         long id,
         String command,
         long number,
+        long attempt,
+        String retryId,
         @Nullable String traceparent,
         Map<String, String> texts,
         Map<String, Long> integers) {
@@ -42,6 +44,8 @@ record CapturedRequest(
         long id = 0;
         String command = "";
         long number = 0;
+        long attempt = 0;
+        String retryId = "";
         String traceparent = null;
         Map<String, String> texts = new HashMap<>();
         Map<String, Long> integers = new HashMap<>();
@@ -53,10 +57,13 @@ record CapturedRequest(
                 case 26 -> argument(part(in), texts, integers);
                 case 32 -> number = varint(in);
                 case 42 -> traceparent = text(part(in));
+                case 72 -> attempt = varint(in);
+                case 82 ->
+                    retryId = StandardCharsets.ISO_8859_1.decode(part(in)).toString();
                 default -> skip(tag, in);
             }
         }
-        return new CapturedRequest(id, command, number, traceparent, texts, integers);
+        return new CapturedRequest(id, command, number, attempt, retryId, traceparent, texts, integers);
     }
 
     private static void argument(ByteBuffer in, Map<String, String> texts, Map<String, Long> integers)

@@ -69,6 +69,31 @@ final class LostConnectionTest {
     }
 
     @Test
+    void theAttemptsOfAWriteAreCountedAndARefusedRetryIsIndeterminate() throws Exception {
+        for (Command write : List.of(TransportFixtures.WRITE, Command.idempotent("queue.pause"))) {
+            BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(2);
+            Script lost = wire -> {
+                seen.add(wire.performHandshake().next());
+                wire.end();
+            };
+            Script refusing = wire -> {
+                CapturedRequest retry = wire.performHandshake().next();
+                seen.add(retry);
+                wire.fail(retry.id(), "OVERLOADED");
+                wire.ignoreAll();
+            };
+            try (ScriptedServer server = new ScriptedServer(lost, refusing);
+                    WebSocketTransport client = TransportFixtures.of(server)) {
+                assertThat(failure(call(client, write))).isInstanceOf(IndeterminateException.class);
+                assertThat(seen).extracting(CapturedRequest::attempt).containsExactly(1L, 2L);
+                assertThat(seen.remove().retryId())
+                        .hasSize(write.isFenced() ? 16 : 0)
+                        .isEqualTo(seen.remove().retryId());
+            }
+        }
+    }
+
+    @Test
     void theServerEndsIt() throws Exception {
         endsAndIsMadeAgain(ScriptedServerConnection::end);
     }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class OperationOutcome {
     private boolean applied;
     private boolean deduplicated;
+    private boolean appliedBefore;
     private @Nullable ErrorCode rejection;
     private long number;
     private long version;
@@ -23,7 +24,7 @@ public final class OperationOutcome {
 
     /** Whether the operation was executed, either now or before if it is a repeat within a session. */
     public boolean done() {
-        return applied || deduplicated;
+        return applied || appliedBefore;
     }
 
     /** Whether this is the cached result of an earlier execution; then nothing changed now. */
@@ -67,6 +68,7 @@ public final class OperationOutcome {
     public void clear() {
         applied = false;
         deduplicated = false;
+        appliedBefore = false;
         rejection = null;
         number = 0;
         version = 0;
@@ -86,8 +88,15 @@ public final class OperationOutcome {
     /** Sets the result of an earlier execution. For sessions. */
     public void deduplicated(long result, long versionThen) {
         deduplicated = true;
+        appliedBefore = true;
         number = result;
         version = versionThen;
+    }
+
+    /** Marks the earlier execution as one that changed nothing, and sets its error if it had one. For sessions. */
+    public void wasNoOp(@Nullable ErrorCode error) {
+        appliedBefore = false;
+        rejection = error;
     }
 
     public void unchanged(long presentVersion) {

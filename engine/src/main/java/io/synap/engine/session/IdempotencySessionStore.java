@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * The sessions of a shard. Confined to its shard's lock, except the counts.
  *
  * <p>A session numbers its requests; the operations of a request are its parts. The result of each operation is
- * remembered with number and part. A repeated operation is answered with this result, so it is executed only once. A
- * rejected operation has changed nothing and is not remembered, so a repeat is executed normally.
+ * remembered with number and part. A repeated operation is answered with this result, so it is executed only once. An
+ * operation that changed nothing is not logged, so it is remembered only if the caller applies its {@link #noOpRecord}.
  *
  * <p>Only results that may be needed for a repeat are kept. Each request tells below which number all requests were
  * answered; {@link IdempotencyLimits} sets further limits. If nothing is known any more of a repeated request, it is
@@ -53,6 +53,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     private final RecordingResultSink returned = new RecordingResultSink();
     private final IdempotentResultWriter writer = new IdempotentResultWriter();
     private final IdempotentResultReader reader = new IdempotentResultReader();
+    private final NoOpRecordCodec noOps = new NoOpRecordCodec();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final SingleWriterCounter count = new SingleWriterCounter();
     private final SingleWriterCounter repeats = new SingleWriterCounter();
@@ -64,6 +65,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     // The current operation.
     private @Nullable IdempotencySession current;
     private long found;
+    private boolean executed;
 
     public IdempotencySessionStore(Parts parts) {
         units = parts.units();
@@ -133,7 +135,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
             // limit.
             return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.PASSED;
         }
-        return IdempotentResult.type(found) == EncodedOperation.type(operation)
+        return NoOpRecordCodec.answers(found, EncodedOperation.type(operation))
                 ? RequestStatus.DONE
                 : RequestStatus.ANOTHER;
     }
@@ -141,13 +143,19 @@ public final class IdempotencySessionStore implements DataTypeStore {
     /** Answers or refuses a repeated operation; false if the operation must be executed. It changes nothing. */
     public boolean answers(long operation, OperationOutcome outcome, OperationResultSink sink) {
         // A batch that was accepted is executed completely.
-        switch (requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX)) {
+        RequestStatus status = requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX);
+        executed = status == RequestStatus.NEW;
+        switch (status) {
             case NEW -> {
                 return false;
             }
             case DONE -> {
                 countRepeat();
-                reader.replay(found, outcome, sink);
+                if (NoOpRecordCodec.isNoOp(found)) {
+                    NoOpRecordCodec.replay(found, reader, outcome, sink);
+                } else {
+                    reader.replay(found, outcome, sink);
+                }
             }
             case ANOTHER -> outcome.rejected(ErrorCode.INVALID_ARGUMENT, 0);
             case PASSED -> outcome.rejected(ErrorCode.SESSION_NUMBER_PASSED, 0);
@@ -184,6 +192,31 @@ public final class IdempotencySessionStore implements DataTypeStore {
         }
         writer.write(session.results.append(writer.length()), EncodedOperation.type(operation), number, part, outcome);
         usedBytes.add(session.usedBytes() - before);
+    }
+
+    /** Whether a no-op is remembered under the number and the part of an operation with IN_SESSION. */
+    public boolean remembersNoOp(long operation) {
+        RequestStatus status = requestStatus(operation);
+        return (status == RequestStatus.DONE || status == RequestStatus.ANOTHER) && NoOpRecordCodec.isNoOp(found);
+    }
+
+    /**
+     * The operation that remembers the outcome of the last operation, which had IN_SESSION. It is valid until the next record.
+     *
+     * @return 0 if the last operation changed something, or if its session answered it
+     */
+    public long noOpRecord(long operation, OperationOutcome outcome) {
+        if (!executed || outcome.applied()) {
+            return 0;
+        }
+        writer.collect(outcome, returned);
+        return noOps.encode(operation, EncodedOperation.type(operation), outcome, writer);
+    }
+
+    /** As {@link #noOpRecord}, for an operation that was not executed. The record answers an operation of any type. */
+    public long refusalRecord(long operation, OperationOutcome outcome) {
+        writer.collect(outcome, returned.begin(NoOpRecordCodec.ANY_TYPE, OperationResultSink.NONE));
+        return noOps.encode(operation, NoOpRecordCodec.ANY_TYPE, outcome, writer);
     }
 
     private void add(IdempotencySession session) {

@@ -25,7 +25,8 @@ public sealed interface ShardControlOperation extends Operation {
     record Skip() implements ShardControlOperation {}
 
     /**
-     * Keeps the reply to a request of a session, whose changes are the other operations of the same record.
+     * Keeps the reply to a request of a session, whose changes are the other operations of the same record. It also keeps
+     * the outcome of an operation that changed nothing, and the number of a retry.
      *
      * @param command tells the request from those of other commands
      * @param reply empty if it is too large to be kept

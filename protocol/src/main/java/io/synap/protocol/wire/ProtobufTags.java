@@ -23,6 +23,8 @@ public final class ProtobufTags {
     public static final int REQUEST_DURABILITY = 6 << 3 | BYTES;
     public static final int REQUEST_REPLICAS = 7 << 3 | VARINT;
     public static final int REQUEST_REPLICAS_TIMEOUT = 8 << 3 | VARINT;
+    public static final int REQUEST_ATTEMPT = 9 << 3 | VARINT;
+    public static final int REQUEST_RETRY_ID = 10 << 3 | BYTES;
 
     public static final int ANSWER_ID = 1 << 3 | VARINT;
     public static final int ANSWER_SUCCESS = 2 << 3 | VARINT;

@@ -42,6 +42,11 @@ class RetryRulesTest {
                 // A membership that is renewed too late expires again.
                 assertThat(command.name()).isIn("group.join", "group.heartbeat");
             }
+            if (command.retry() == Command.Retry.FREELY) {
+                assertThat(command.isFenced())
+                        .as(command.name())
+                        .isEqualTo(CommandCatalogue.get(command.name()).writes());
+            }
             switch (command.retry()) {
                 case FREELY -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.FREELY);
                 case IN_SESSION -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.IN_SESSION);

@@ -83,6 +83,11 @@ public final class ServerCommandDescriptors {
                                     + " executed once."),
                     integer("number", "The number of the request in the session, from 1."),
                     integer("answered_below", "The client has the responses to all lower numbers."),
+                    integer("attempt", "How often the client has sent this request, from 1."),
+                    string(
+                            "retry_id",
+                            "32 hexadecimal digits that all attempts of a write without a number share. An attempt"
+                                    + " is refused after a later one."),
                     DurabilityRequirement.DISK,
                     DurabilityRequirement.REPLICAS,
                     integer("replicas_timeout_ms", "How long the response waits for replicas.")));

@@ -6,6 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -66,19 +67,30 @@ public final class CommandEnvelope {
             return null;
         }
         long number = envelope.integer("number");
-        String session = envelope.text("session");
-        return new IdempotencySequencer(sessionId(session), number, envelope.integer("answered_below", 0));
+        return new IdempotencySequencer(id(envelope, "session"), number, envelope.integer("answered_below", 0));
     }
 
-    private static IdempotencySessionId sessionId(String digits) {
+    /**
+     * The fields {@code attempt} and {@code retry_id} of the request.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    public static RequestAttempt attempt(JsonObjectReader envelope) {
+        return RequestAttempt.of(
+                envelope.has("retry_id") ? id(envelope, "retry_id") : IdempotencySessionId.NONE,
+                envelope.integer("attempt", 0));
+    }
+
+    private static IdempotencySessionId id(JsonObjectReader envelope, String field) {
+        String digits = envelope.text(field);
         if (digits.length() == 2 * IdempotencySessionId.BYTES) {
             try {
                 return IdempotencySessionId.of(HexFormat.of().parseHex(digits));
             } catch (IllegalArgumentException noDigits) {
-                throw JsonObjectReader.invalid("field 'session' must be 32 hexadecimal digits");
+                throw JsonObjectReader.invalid("field '" + field + "' must be 32 hexadecimal digits");
             }
         }
-        throw JsonObjectReader.invalid("field 'session' must be 32 hexadecimal digits");
+        throw JsonObjectReader.invalid("field '" + field + "' must be 32 hexadecimal digits");
     }
 
     /** Writes everything before the result. */

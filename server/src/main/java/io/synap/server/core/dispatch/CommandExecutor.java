@@ -12,6 +12,7 @@ import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.tracing.RequestTracer;
 import java.util.concurrent.CompletableFuture;
@@ -174,8 +175,24 @@ public final class CommandExecutor {
             }
             if (reply.isRepeat()) {
                 session.checkOrder(node.engine());
+            } else if (reply.attempt.isFirst()) {
+                session.markFirstAttempt();
             }
             runner.within(reply, session);
+        } else if (!reply.attempt.retryId().isNone() && command.writes()) {
+            if (command.retry() == RetrySafety.FREELY) {
+                access.lateAttempts().fence(reply.attempt);
+            } else {
+                access.lateAttempts().fenceAtStart(reply.attempt);
+            }
+        }
+    }
+
+    /** Fences the earlier attempts of the present request, if it has a number but is executed outside its session. */
+    public void fenceEarlierAttempts() {
+        PendingReply reply = current();
+        if (reply.session != null && reply.attempt.number() > 0) {
+            access.lateAttempts().fenceAtStart(new RequestAttempt(reply.session.retryId(), reply.attempt.number()));
         }
     }
 

@@ -117,7 +117,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         }
         stopWait = null;
         stop.run();
-        refuse(ErrorCode.CANCELLED);
+        commandLoop().runner().cancelled(this);
         return true;
     }
 

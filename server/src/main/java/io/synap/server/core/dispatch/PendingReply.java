@@ -15,6 +15,7 @@ import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestLoggingIds;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.quota.QuotaCharge;
 import io.synap.server.core.security.ClientIdentity;
@@ -45,6 +46,15 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The request of a session that it answers; null if it belongs to no session. */
     @Nullable
     IdempotencySequencer session;
+
+    RequestAttempt attempt = RequestAttempt.UNKNOWN;
+
+    /** Null unless it has failed. */
+    @Nullable
+    ErrorCode errorCode;
+
+    /** How long the request has waited behind others of its connection before its start. */
+    protected long queuedNanos;
     /** The log position on which the parts written so far depend. */
     long awaited;
 
@@ -90,7 +100,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private @Nullable RequestSpan span;
 
     private boolean missed;
-    private boolean failed;
+
     private boolean cancelled;
 
     private final long startNanos = System.nanoTime();
@@ -108,6 +118,18 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      */
     public final void endsWaitsAt(Supplier<CompletableFuture<Void>> ends) {
         earlyEnds = ends;
+    }
+
+    /** Sets the attempt that the envelope of the request names. */
+    public final void attempt(RequestAttempt sent) {
+        attempt = sent;
+    }
+
+    /** Starts the timeout for log capacity and memory, once. It counts from the request's arrival, unless the handler has begun. */
+    final void startCapacityTimeout(long nowNanos, long timeoutNanos) {
+        if (capacityDeadlineNanos == 0) {
+            capacityDeadlineNanos = nowNanos + timeoutNanos - (isDeferred() ? 0 : queuedNanos);
+        }
     }
 
     public final @Nullable IdempotencySequencer session() {
@@ -294,7 +316,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     protected final void failed(ErrorCode code) {
-        failed = true;
+        errorCode = code;
         cancelled = code == ErrorCode.CANCELLED;
         if (span != null) {
             span.failed(code);
@@ -302,7 +324,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     public final boolean hasFailed() {
-        return failed;
+        return errorCode != null;
     }
 
     protected final boolean isCancelled() {
@@ -312,7 +334,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Resets the result that is counted, because the handler starts again. */
     protected final void resetStatus() {
         missed = false;
-        failed = false;
+        errorCode = null;
     }
 
     /** Counts the command after its end. */
@@ -324,7 +346,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         if (own != null) {
             CommandMetricsRecorder.Status good =
                     missed || cancelled ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
-            own.done(failed && !cancelled ? CommandMetricsRecorder.Status.ERROR : good, nanos, subject, span);
+            own.done(hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : good, nanos, subject, span);
         }
     }
 
@@ -367,7 +389,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      */
     final boolean awaitsReplicas() {
         CommandSpec known = command;
-        return durability().replicas() > 0 && !failed && known != null && known.writes() && !known.waits();
+        return durability().replicas() > 0 && !hasFailed() && known != null && known.writes() && !known.waits();
     }
 
     /** Keeps what was written, because other replies run before this one is sent. */

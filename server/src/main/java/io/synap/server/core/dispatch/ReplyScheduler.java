@@ -129,6 +129,7 @@ public final class ReplyScheduler {
             }
         } finally {
             running = null;
+            access.lateAttempts().fence(null);
             if (reply.runsOnMember()) {
                 access.tick();
             }
@@ -169,10 +170,7 @@ public final class ReplyScheduler {
     }
 
     private void pollMemory(PendingReply reply, Runnable action) {
-        if (reply.capacityDeadlineNanos == 0) {
-            reply.capacityDeadlineNanos =
-                    System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limits.logCapacityTimeoutMillis());
-        }
+        reply.startCapacityTimeout(System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(limits.logCapacityTimeoutMillis()));
         Runnable check = () -> {
             if (reply.isMemoryShort() && !reply.isGone() && !isOverdue(reply)) {
                 pollMemory(reply, action);
@@ -385,8 +383,30 @@ public final class ReplyScheduler {
         }));
     }
 
+    /** Answers a wait that its client has cancelled. */
+    void cancelled(PendingReply reply) {
+        reply.fail(ErrorCode.CANCELLED, ErrorCode.CANCELLED.message());
+        if (reply.session != null && access.lateAttempts().remembersNoOps(reply.session)) {
+            complete(reply);
+        } else {
+            reply.send(0);
+        }
+    }
+
+    /** A rejection is a definite reply, so no other attempt of the request may be executed afterwards. */
+    private void rememberRejection(PendingReply reply) {
+        if (reply.session != null && reply.errorCode != null) {
+            try {
+                access.lateAttempts().rememberRejection(reply.session, reply.errorCode);
+            } catch (SynapException undecided) {
+                fail(reply, undecided);
+            }
+        }
+    }
+
     /** Sends the reply when everything that it shows is as durable as required. */
     private void complete(PendingReply reply) {
+        rememberRejection(reply);
         reply.holdsLaterCommands(false);
         if (reply.unread() != null && reply.exceedsBudget(reply.out().size())) {
             refuseForMemory(reply);

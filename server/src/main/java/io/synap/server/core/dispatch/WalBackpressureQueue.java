@@ -28,9 +28,8 @@ final class WalBackpressureQueue {
     /** Lets a reply wait, and then resumes it; false if it has waited too long. */
     boolean add(PendingReply reply, Consumer<PendingReply> resume) {
         long now = System.nanoTime();
-        if (reply.capacityDeadlineNanos == 0) {
-            reply.capacityDeadlineNanos = now + waitNanosMax;
-        } else if (now - reply.capacityDeadlineNanos > 0) {
+        reply.startCapacityTimeout(now, waitNanosMax);
+        if (now - reply.capacityDeadlineNanos > 0) {
             return false;
         }
         waiting.add(new Waiter(reply, resume));

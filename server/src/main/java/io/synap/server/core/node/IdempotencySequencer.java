@@ -20,6 +20,13 @@ public final class IdempotencySequencer {
     private final long answeredBelow;
     private int parts;
     private boolean overtaken;
+    private boolean firstAttempt;
+
+    /** The shards that the handler has used; bit i is shard i. */
+    private long usedShards;
+
+    /** Whether an operation has reached its shard, whose session then has the outcome. */
+    private boolean decided;
 
     /**
      * @param answeredBelow requests below this number have been answered; 0 if unknown
@@ -48,8 +55,8 @@ public final class IdempotencySequencer {
     }
 
     /**
-     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. Rejections are not
-     * remembered: a rejected SETNX would succeed after the DEL that followed it. No shard may be locked.
+     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. The rejection of a
+     * first attempt is not remembered: a rejected SETNX would succeed after the DEL that followed it. No shard may be locked.
      */
     public void checkOrder(StorageEngine engine) {
         boolean known = false;
@@ -67,6 +74,43 @@ public final class IdempotencySequencer {
             }
         }
         overtaken = later && !known;
+    }
+
+    /** Lifts the ban of {@link #checkOrder} for a request that waits, because later requests overtake it on any server. */
+    public void allowOvertaking() {
+        overtaken = false;
+    }
+
+    /** The retry ID of a numbered request that no shard transaction can contain. It differs from the ID of the session. */
+    public IdempotencySessionId retryId() {
+        return new IdempotencySessionId(session.high() + number, ~session.low());
+    }
+
+    /** Declares that no earlier attempt exists, so the request need not be remembered if it changes nothing. */
+    public void markFirstAttempt() {
+        firstAttempt = true;
+    }
+
+    boolean mayBeRepeat() {
+        return !firstAttempt;
+    }
+
+    void addUsedShards(long shards) {
+        usedShards |= shards;
+    }
+
+    void markDecided() {
+        decided = true;
+    }
+
+    /** Whether the session has the outcome, so that a further execution would only repeat it. */
+    public boolean isDecided() {
+        return decided;
+    }
+
+    /** The shards that the handler has used, unless one of its operations has reached a shard. */
+    long undecidedShards() {
+        return decided ? 0 : usedShards;
     }
 
     private void ensureInOrder() {

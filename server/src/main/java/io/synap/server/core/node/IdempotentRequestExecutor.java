@@ -10,6 +10,7 @@ import io.synap.protocol.operation.IdempotencyHeader;
 import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.ShardControlOperation;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,8 @@ public final class IdempotentRequestExecutor {
     }
 
     /**
-     * Returns the reply of the work, or that of its earlier execution. The first of the shards remembers it, if something has changed.
+     * Returns the reply of the work, or that of its earlier execution. The first of the shards remembers it if something has changed,
+     * or if another attempt can still arrive.
      *
      * @param request null if it belongs to no session
      * @param shards those that the request names, so that a repeat has the same; bit i is shard i
@@ -41,6 +43,17 @@ public final class IdempotentRequestExecutor {
             String command,
             long shards,
             boolean expands,
+            Supplier<byte[]> work) {
+        return once(request, command, shards, expands, _ -> true, work);
+    }
+
+    /** @param isDefinite false for a reply after which the request is executed again, such as that of a poll that keeps waiting */
+    public byte[] once(
+            @Nullable IdempotencySequencer request,
+            String command,
+            long shards,
+            boolean expands,
+            Predicate<byte[]> isDefinite,
             Supplier<byte[]> work) {
         long held = shards == 0 && request != null ? 1 : shards;
         int index = Long.numberOfTrailingZeros(held);
@@ -55,14 +68,24 @@ public final class IdempotentRequestExecutor {
             access.stamp(probe);
             RequestStatus standing = IdempotentWriteStamper.lockedStatus(access.shard(index), probe);
             if (standing != RequestStatus.NEW) {
+                request.markDecided();
                 return recall(index, probe, standing, command);
             }
+            request.addUsedShards(1L << index);
+            boolean remembersNoOp = false;
             byte[] reply = new byte[0];
             try {
                 reply = work.get();
+                if (!access.transaction().hasWritten()
+                        && access.lateAttempts().remembersNoOps(request)
+                        && isDefinite.test(reply)) {
+                    access.ensureServing();
+                    remembersNoOp = true;
+                }
                 return reply;
             } finally {
-                if (access.transaction().hasWritten()) {
+                if (remembersNoOp || access.transaction().hasWritten()) {
+                    request.markDecided();
                     var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
                 }
             }

@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -29,8 +30,10 @@ final class IdempotentWriteStamper {
         this.node = node;
     }
 
-    void within(@Nullable IdempotencySequencer request) {
+    /** @param usedShards those of the request that ends */
+    void within(@Nullable IdempotencySequencer request, long usedShards) {
         if (call != null) {
+            call.addUsedShards(usedShards);
             scratch.shrinkTo(KEPT_BYTES_MAX);
             batch.clear();
         }
@@ -118,6 +121,45 @@ final class IdempotentWriteStamper {
         } finally {
             shard.unlock();
         }
+    }
+
+    /** Called when a locked shard has executed or answered an operation. */
+    void executed(Shard shard, long operation, OperationOutcome outcome, ShardAccessor access) {
+        IdempotencySequencer request = call;
+        if (request != null && EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+            request.markDecided();
+            access.lateAttempts().rememberNoOp(request, shard, operation, outcome);
+        }
+    }
+
+    /** Remembers that the condition of a batch has failed. Its shards must be locked. */
+    void skipped(OperationBatch operations, ShardAccessor access) {
+        if (call != null && access.lateAttempts().remembersNoOps(call)) {
+            long first = operations.operation(0);
+            access.lateAttempts().rememberSkipped(node.shardOf(first), first, null);
+        }
+    }
+
+    /**
+     * Whether the condition of a batch has failed in another attempt. Its shards must be locked.
+     *
+     * @throws SynapException the error of that attempt
+     */
+    boolean wasSkipped(OperationBatch operations, ShardAccessor access) {
+        if (call == null || operations.count() == 0) {
+            return false;
+        }
+        long first = operations.operation(0);
+        Shard shard = node.shardOf(first);
+        if (!shard.sessions().remembersNoOp(first)) {
+            return false;
+        }
+        ErrorCode error =
+                access.writeTo(shard.index(), first, ShardAccessor.noSink()).rejection();
+        if (error != null) {
+            throw new SynapException(error);
+        }
+        return true;
     }
 
     /**

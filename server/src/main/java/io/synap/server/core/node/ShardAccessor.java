@@ -52,6 +52,7 @@ public final class ShardAccessor {
     private final NativeBuffer scratch = NativeBuffer.uncounted(64 * 1024);
     private final ExpiryOperationBuilder expired;
     private final IdempotentWriteStamper session;
+    private final LateAttemptGuard lateAttempts;
     private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
     private final ShardBatchWriter batches;
@@ -107,6 +108,7 @@ public final class ShardAccessor {
         this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
+        this.lateAttempts = new LateAttemptGuard(node, this);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.history = new HistoryReader(this);
         this.batches = new ShardBatchWriter(node, this, admission, session);
@@ -115,6 +117,10 @@ public final class ShardAccessor {
 
     public ShardBatchWriter batches() {
         return batches;
+    }
+
+    public LateAttemptGuard lateAttempts() {
+        return lateAttempts;
     }
 
     public HistoryReader historyReader() {
@@ -230,11 +236,22 @@ public final class ShardAccessor {
             if (shard.isServed() && (fencedShards & 1L << index) == 0) {
                 acquire(shard);
                 if (shard.isServed()) {
+                    passFence(shard);
                     return shard;
                 }
                 shard.unlock();
             }
             ensureServed(1L << index);
+        }
+    }
+
+    /** Unlocks the shard if the command is refused. A shard that is locked only for an eviction has no fence. */
+    private void passFence(Shard shard) {
+        try {
+            lateAttempts.passFence(used & 1L << shard.index());
+        } catch (RuntimeException refused) {
+            shard.unlock();
+            throw refused;
         }
     }
 
@@ -559,6 +576,7 @@ public final class ShardAccessor {
         transaction.enter(shards, expands, mayBlock, now);
         try {
             ensureServed(shards);
+            lateAttempts.passFence(shards);
             if (expands) {
                 node.longScriptLocks().ensureNonePaused();
             }
@@ -709,7 +727,7 @@ public final class ShardAccessor {
 
     /** Assigns the writes that follow to a request of a session; null: to none. */
     public void within(@Nullable IdempotencySequencer request) {
-        session.within(request);
+        session.within(request, used);
     }
 
     /**
@@ -817,6 +835,7 @@ public final class ShardAccessor {
             notifications.apply(shard, operation, now, outcome, sink);
             append(shard, operation);
         }
+        session.executed(shard, operation, outcome, this);
     }
 
     /**
@@ -845,6 +864,11 @@ public final class ShardAccessor {
     }
 
     private void append(Shard shard, long operation) {
+        append(shard, operation, outcome);
+    }
+
+    /** Logs an operation that a locked shard has executed outside a transaction, if it was applied. */
+    void append(Shard shard, long operation, OperationOutcome outcome) {
         int index = shard.index();
         if (outcome.applied()) {
             node.keyChanges().applied(index, operation);

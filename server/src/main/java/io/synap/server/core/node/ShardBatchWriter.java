@@ -42,11 +42,15 @@ public final class ShardBatchWriter {
         long shards = batch.shards();
         access.begin(shards);
         try {
+            if (session.wasSkipped(batch, access)) {
+                return false;
+            }
             if (session.isRepeat(batch)) {
                 access.progress.wroteBefore(Long.numberOfTrailingZeros(shards));
                 return true;
             }
             if (batch.violates(condition, access::existsLocked)) {
+                session.skipped(batch, access);
                 return false;
             }
             ensureValuesFit(batch);

@@ -46,7 +46,7 @@ public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId sessi
                 in.leave(outer);
                 requests.add(new ProtoRequest(frame, begin, in.position()));
             } else if (tag == ProtobufTags.FRAME_SESSION) {
-                session = session(in.octets());
+                session = id(in.octets(), "a session");
             } else if (tag == ProtobufTags.FRAME_ANSWERED_BELOW) {
                 answeredBelow = in.varint();
             } else {
@@ -59,11 +59,11 @@ public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId sessi
         return new ProtoFrame(requests, session, answeredBelow);
     }
 
-    private static IdempotencySessionId session(byte[] id) {
+    static IdempotencySessionId id(byte[] id, String subject) {
         IdempotencySessionId session =
                 id.length == IdempotencySessionId.BYTES ? IdempotencySessionId.of(id) : IdempotencySessionId.NONE;
         if (id.length > 0 && session.isNone()) {
-            throw malformed("a session has 16 bytes, not all of them 0");
+            throw malformed(subject + " has 16 bytes, not all of them 0");
         }
         return session;
     }

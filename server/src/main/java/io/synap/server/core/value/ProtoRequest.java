@@ -2,6 +2,7 @@ package io.synap.server.core.value;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.util.Arrays;
@@ -15,6 +16,8 @@ public final class ProtoRequest {
     private final long id;
     private final String command;
     private final long number;
+    private long attempt;
+    private IdempotencySessionId retryId = IdempotencySessionId.NONE;
     private final @Nullable String traceparent;
     private final @Nullable String durability;
     private final long replicas;
@@ -43,6 +46,8 @@ public final class ProtoRequest {
                 case ProtobufTags.REQUEST_DURABILITY -> asked = in.name();
                 case ProtobufTags.REQUEST_REPLICAS -> copies = in.varint();
                 case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> timeout = in.varint();
+                case ProtobufTags.REQUEST_ATTEMPT -> attempt = in.varint();
+                case ProtobufTags.REQUEST_RETRY_ID -> retryId = ProtoFrame.id(in.octets(), "a retry ID");
                 default -> in.skip(tag);
             }
         }
@@ -88,6 +93,16 @@ public final class ProtoRequest {
     /** The number in the session; 0 if there is none. */
     public long number() {
         return number;
+    }
+
+    /** How often the client has sent the request; 0 if unspecified. */
+    public long attempt() {
+        return attempt;
+    }
+
+    /** The ID that all attempts of the request share; NONE if there is none. */
+    public IdempotencySessionId retryId() {
+        return retryId;
     }
 
     /** The trace context; null if there is none. */

@@ -116,9 +116,7 @@ record HttpMemberRouting(DataNode node) {
 
     /** Whether an error would deny that the first attempt of a repeated write may have been executed. */
     static boolean hidesFirstAttempt(HttpServerExchange exchange, ErrorCode code) {
-        return PendingReply.precedesDeduplication(code)
-                && (exchange.repeated
-                        || (exchange.connection.isFromMember() && exchange.header(HeaderNames.REPEAT) != null));
+        return PendingReply.precedesDeduplication(code) && exchange.isRepeatedByMember();
     }
 
     /** The role can have changed since the request was admitted. */

@@ -501,4 +501,9 @@ public final class HttpServerExchange extends PendingReply {
         }
         ProblemDetailsWriter.answer(this, code, detail);
     }
+
+    /** Whether a member has sent this numbered request before, and has lost the reply. */
+    public boolean isRepeatedByMember() {
+        return repeated || (connection.isFromMember() && header(HeaderNames.REPEAT) != null);
+    }
 }

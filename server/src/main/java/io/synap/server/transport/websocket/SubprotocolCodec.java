@@ -7,6 +7,7 @@ import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -42,6 +43,9 @@ public interface SubprotocolCodec {
          */
         @Nullable
         IdempotencySequencer session(IdempotencySessionId current);
+
+        /** @throws SynapException INVALID_ARGUMENT */
+        RequestAttempt attempt();
 
         /**
          * The durability that the command's writes need before its reply.

@@ -106,6 +106,13 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
     }
 
+    /** Counts the time since the arrival of the request towards its timeouts. */
+    WebSocketCommandCall arrivedAt(long arrivalNanos) {
+        queuedNanos = startNanos() - arrivalNanos;
+        waitedMillis += TimeUnit.NANOSECONDS.toMillis(queuedNanos);
+        return this;
+    }
+
     /** A new attempt of the same request. */
     WebSocketCommandCall again() {
         WebSocketCommandCall next = new WebSocketCommandCall(connection, request, session, number, forwardingHeader);
@@ -299,6 +306,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                 && commands.commands().find(command) == null;
         SubscriptionHandle.Command ofPath = own != null && forPath ? own.command(command) : null;
         IdempotencySequencer inSession = request.session(session);
+        attempt(request.attempt());
         durability = request.durability();
         published = forPath && connection.dialect() == ApiDialect.SHORT;
         payload = ofPath == null ? request.payload() : request.all();

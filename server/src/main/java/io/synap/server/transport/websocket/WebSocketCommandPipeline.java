@@ -50,6 +50,9 @@ final class WebSocketCommandPipeline {
     /** The last command with which the client has logged in, for other groups; null if there was none. */
     private byte @Nullable [] login;
 
+    /** The time of the last read. The socket is not read while commands wait, so this is when they arrived. */
+    private long arrivalNanos;
+
     private long executed;
     private boolean parsing;
     private boolean awaitingLogCapacity;
@@ -209,7 +212,10 @@ final class WebSocketCommandPipeline {
     private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation taken) {
         ForwardedRequestHeader forwardingHeader = link == null ? null : link.admit();
         if (link == null || forwardingHeader != null) {
-            run(new WebSocketCommandCall(connection, request, session, ++executed, forwardingHeader), taken);
+            run(
+                    new WebSocketCommandCall(connection, request, session, ++executed, forwardingHeader)
+                            .arrivedAt(arrivalNanos),
+                    taken);
         } else if (taken != null) {
             taken.commandDone();
         }
@@ -277,7 +283,8 @@ final class WebSocketCommandPipeline {
     }
 
     /** Bytes have arrived, for whose requests an earlier fence is too old. */
-    void inputArrived() {
+    void inputArrived(long nowNanos) {
+        arrivalNanos = nowNanos;
         if (failover != null) {
             failover.discardFence();
         }

@@ -170,8 +170,9 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
             ReferenceCountUtil.release(message);
             return;
         }
-        activity.received(System.nanoTime());
-        commands.inputArrived();
+        long now = System.nanoTime();
+        activity.received(now);
+        commands.inputArrived(now);
         loop.metrics().received(0, in.readableBytes());
         inTurn = true;
         loop.commands().runner().beginBatch();

@@ -10,6 +10,7 @@ import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.BufferedResultEncoder;
@@ -59,6 +60,11 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
         @Override
         public @Nullable IdempotencySequencer session(IdempotencySessionId current) {
             return CommandEnvelope.session(all);
+        }
+
+        @Override
+        public RequestAttempt attempt() {
+            return CommandEnvelope.attempt(all);
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeProtoWriter;
@@ -50,6 +51,11 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
         @Override
         public @Nullable IdempotencySequencer session(IdempotencySessionId current) {
             return request.number() == 0 ? null : new IdempotencySequencer(current, request.number(), answeredBelow);
+        }
+
+        @Override
+        public RequestAttempt attempt() {
+            return RequestAttempt.of(request.retryId(), request.attempt());
         }
 
         @Override

@@ -10,8 +10,13 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.topology.SharedTopic;
+import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.process.RespClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -193,6 +198,9 @@ class ClusterWideCommandsTest {
         rpc.gather("flush keys", -1L, () -> attempt.apply(2));
         groups.call(2, "SET", "{far}later", "v");
 
+        // The handlers of another leader have only the replicated state.
+        KeyspaceScatterGather.serve(
+                (ShardGroupRpcClient) groups.node(2).groups().scatterGather());
         rpc.gather("flush keys", -1L, () -> attempt.apply(1));
 
         assertThat(command(1, "kv.flushall", "{}").getLong("flushed")).isEqualTo(1);
@@ -207,6 +215,54 @@ class ClusterWideCommandsTest {
         assertThatIOException().isThrownBy(() -> sendTimeoutSetting("700", 1)).withMessageContaining("later attempt");
 
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "0"));
+    }
+
+    @Test
+    void aLateAttemptToCreateATopicDoesNotUndoItsDeletion() throws Exception {
+        Eventually.until(() -> groups.node(1).groups().othersAllow(FeatureLevel.SHARED_TOPICS));
+        sendTopicCreation(2);
+        command(1, "topic.delete", "{'topic':'late'}");
+
+        assertThatIOException().isThrownBy(() -> sendTopicCreation(1)).withMessageContaining("later attempt");
+
+        assertThat(groups.request(1, "GET", "/topics/late", "")).contains("TOPIC_NOT_FOUND");
+    }
+
+    private static void sendTopicCreation(int attempt) throws IOException {
+        var settings = new StreamOperation.Settings(null, null, null, null);
+        var rpc = (ShardGroupRpcClient) groups.node(2).groups().scatterGather();
+        rpc.call(1, "create topic", out -> {
+            new SharedTopic(Bytes.utf8("late"), SharedTopic.State.CREATING, 2, 0, 7, settings).writeTo(out);
+            out.writeLong(42);
+            out.writeInt(attempt);
+        });
+    }
+
+    @Test
+    void aRememberedNoOpAndAFenceMigrateWithTheirShard() {
+        Eventually.until(() -> groups.node(1).featureLevel().allows(FeatureLevel.REMEMBERED_NO_OPS));
+        String delete = "'command':'kv.del','number':1,'session':'" + "1".repeat(32) + "'";
+        String expire = "'command':'kv.getex','retry_id':'" + "2".repeat(32) + "'";
+        sendAttempt(delete, 2);
+        sendAttempt(expire, 2);
+        command(1, "kv.set", "{'key':'{retried}','value':'v'}");
+        groups.move("{retried}", 2);
+
+        sendAttempt(delete, 1);
+        sendAttempt(expire, 1);
+        String copy = "'command':'key.copy','retry_id':'" + "3".repeat(32) + "','attempt':2";
+        String names = "'payload':{'source':'{retried}','destination':'{retried}copy'}";
+        assertThat(groups.post(1, "/command", ("{" + copy + "," + names + "}").replace('\'', '"')))
+                .doesNotContain("CROSS_SLOT");
+
+        assertThat(groups.call(2, "TTL", "{retried}")).isEqualTo(-1L);
+        groups.call(2, "DEL", "{retried}", "{retried}copy");
+        groups.move("{retried}", 1);
+    }
+
+    private static void sendAttempt(String envelope, int attempt) {
+        String body = "{" + envelope + ",'attempt':" + attempt + ",'payload':{'key':'{retried}','ttl':100}}";
+        groups.post(1, "/command", body.replace('\'', '"'));
     }
 
     private static void sendTimeoutSetting(String seconds, int attempt) throws IOException {

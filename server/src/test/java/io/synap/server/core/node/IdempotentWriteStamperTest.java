@@ -152,10 +152,25 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void aConditionThatDidNotHoldIsDecidedAnew() {
-        access.within(null);
+    void aFailedConditionIsRememberedAlsoInFullMemory() {
         write("a");
+        fill();
         within(1);
+        assertThat(writeAll(true, "a", "b")).isFalse();
+        var delete = new OperationWriter().begin(OperationType.DELETE, Bytes.utf8("a"));
+        access.within(null);
+        assertThat(access.write(delete.end(), ShardAccessor.noSink()).applied()).isTrue();
+        fill();
+        within(1);
+        assertThat(writeAll(true, "a", "b")).isFalse();
+    }
+
+    @Test
+    void theFailedConditionOfAFirstAttemptIsDecidedAnew() {
+        write("a");
+        IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
+        first.markFirstAttempt();
+        access.within(first);
         assertThat(writeAll(true, "a", "b")).isFalse();
         within(1);
         assertThat(writeAll(true, "b", "c")).isTrue();

@@ -34,6 +34,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Executes named commands as commands of the Redis protocol. Confined to one event loop. */
@@ -139,6 +140,9 @@ public final class RespBridgeHandlers {
         };
         long waitMillis = spec.waits() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !access.isInTransaction()) {
+            if (job.session() != null) {
+                job.session().allowOvertaking();
+            }
             call.poll(Kind.KEY, arguments.keys(), waitMillis, (out, last) -> attempt(job, out, last, writer));
         } else {
             answer(job, call, writer);
@@ -146,8 +150,18 @@ public final class RespBridgeHandlers {
     }
 
     private boolean attempt(Job job, ResultEncoder out, boolean last, BiConsumer<ResultEncoder, RespReplyTree> writer) {
-        byte[] encoded = executeAtomically(job);
-        boolean answers = last || encoded[0] != '_';
+        byte[] encoded;
+        try {
+            encoded = executeAtomically(job, last);
+        } catch (SynapException refused) {
+            if (refused.code() != ErrorCode.CANCELLED) {
+                throw refused;
+            }
+            // Another attempt was cancelled. This one ends as at its timeout, because no cancel has ended it.
+            encoded = JsonToRespTranslator.ascii("_\r\n");
+        }
+        IdempotencySequencer session = job.session();
+        boolean answers = last || encoded[0] != '_' || (session != null && session.isDecided());
         if (answers) {
             write(job, encoded, out, writer);
         }
@@ -161,6 +175,9 @@ public final class RespBridgeHandlers {
         boolean isEncoded = call.payload().has(CollectionDescriptors.RESP);
         if (!access.isInTransaction()) {
             loop.control().check(spec, loop.current());
+        }
+        if (runsOutsideShards(spec)) {
+            loop.fenceEarlierAttempts();
         }
         Job job = new Job(
                 outer,
@@ -251,7 +268,7 @@ public final class RespBridgeHandlers {
 
     private void answer(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         if (job.steps().size() > 1 || job.session() != null) {
-            write(job, executeAtomically(job), call.out(), writer);
+            write(job, executeAtomically(job, true), call.out(), writer);
             return;
         }
         CompletableFuture<byte[]> encoded =
@@ -292,8 +309,21 @@ public final class RespBridgeHandlers {
                         && !spec.keys().any());
     }
 
-    /** Executes the steps as one shard transaction, and within a session only once. */
-    private byte[] executeAtomically(Job job) {
+    /** A client repeats a request that is refused for a temporary reason, with the same number. */
+    private boolean isTemporaryError(byte[] encoded) {
+        return encoded[0] == '-'
+                && RespReplyTree.read(reply.set(encoded).address())
+                        .error()
+                        .code()
+                        .retryIsSafe();
+    }
+
+    /**
+     * Executes the steps as one shard transaction, and within a session only once.
+     *
+     * @param last false if the request keeps waiting after a null reply
+     */
+    private byte[] executeAtomically(Job job, boolean last) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;
         for (List<byte[]> step : job.steps()) {
             bytes += step.stream()
@@ -303,7 +333,8 @@ public final class RespBridgeHandlers {
         if (!access.hasLogSpace(bytes)) {
             throw new WalFullException();
         }
-        return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), () -> {
+        Predicate<byte[]> isDefinite = encoded -> (last || encoded[0] != '_') && !isTemporaryError(encoded);
+        return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), isDefinite, () -> {
             List<byte[]> replies = new ArrayList<>();
             for (List<byte[]> step : job.steps()) {
                 replies.add(redis().execute(step, job.client(), job.connection(), this::reserve)

@@ -48,6 +48,9 @@ public final class CommandEnvelopeRoutes {
         exchange.enclosed(requestId);
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
+        if (!exchange.isRepeatedByMember()) {
+            exchange.attempt(CommandEnvelope.attempt(JsonObjectReader.of(envelope)));
+        }
         DurabilityRequirement asked = DurabilityRequirement.of(JsonObjectReader.of(envelope));
         if (!asked.equals(DurabilityRequirement.DEFAULT)) {
             exchange.durability = asked;

@@ -1,0 +1,90 @@
+package io.synap.engine.session;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Encodes the outcome of an operation that changed nothing as a REMEMBER operation, and reads it from the stored result. Confined to
+ * its shard's lock.
+ *
+ * <p>The REMEMBER operation has the session, number and part of the no-op. Its argument is {@link #MARK} plus the no-op's type. Its
+ * value is an {@link IdempotentResult}, followed by the name of the error if there was one. A shard stores the value without
+ * reading it, so replay does not depend on this encoding.
+ */
+final class NoOpRecordCodec {
+    /** The type of a record that answers an operation of any type. */
+    static final byte ANY_TYPE = 0;
+
+    /** The argument of any other REMEMBER operation is a 32-bit hash. */
+    private static final long MARK = 1L << 32;
+
+    private static final int KEPT_BYTES_MAX = 1024;
+
+    private final NativeBuffer buffer = new NativeBuffer(256);
+
+    static boolean isNoOp(long result) {
+        return IdempotentResult.type(result) == OperationType.REMEMBER
+                && (IdempotentResult.outcomeNumber(result) & ~0xffL) == MARK;
+    }
+
+    /** Whether a stored result, of a no-op or of a change, answers an operation of this type. */
+    static boolean answers(long result, byte type) {
+        byte stored = isNoOp(result) ? (byte) IdempotentResult.outcomeNumber(result) : IdempotentResult.type(result);
+        return stored == type || stored == ANY_TYPE;
+    }
+
+    /** Returns the REMEMBER operation, which is valid until the next call. The writer must have collected the outcome. */
+    long encode(long operation, byte type, OperationOutcome outcome, IdempotentResultWriter writer) {
+        ErrorCode rejection = outcome.rejection();
+        byte[] error = (rejection == null ? "" : rejection.name()).getBytes(StandardCharsets.US_ASCII);
+        int length = writer.length() + error.length;
+        long number = IdempotencyHeader.number(operation);
+        int part = IdempotencyHeader.part(operation);
+        buffer.shrinkTo(KEPT_BYTES_MAX);
+        long target = buffer.ensure((long) EncodedOperation.PREFIX_BYTES_MAX + length, 0);
+        long unstamped = target + IdempotencyHeader.BYTES;
+        long value = EncodedOperation.putPrefix(
+                unstamped, OperationType.REMEMBER, OperationFlags.HAS_ARGUMENT, 0, length, 0, MARK | (type & 0xff));
+        RawMemory.putInt(value, writer.length());
+        writer.write(value, type, number, part, outcome);
+        RawMemory.copy(error, 0, value + writer.length(), error.length);
+        IdempotencyHeader.copy(
+                unstamped,
+                target,
+                IdempotencyHeader.high(operation),
+                IdempotencyHeader.low(operation),
+                number,
+                IdempotencyHeader.answeredBelow(operation),
+                part);
+        return target;
+    }
+
+    /** Sets the outcome that the no-op had, and passes what it returned to the sink. */
+    static void replay(long result, IdempotentResultReader reader, OperationOutcome outcome, OperationResultSink sink) {
+        reader.replay(result, outcome, reply -> {
+            long inner = reply + Integer.BYTES;
+            int length = IdempotentResult.length(inner);
+            reader.replay(inner, outcome, sink);
+            String error = new String(
+                    RawMemory.toArray(inner + length, RawMemory.getInt(reply) - length), StandardCharsets.US_ASCII);
+            outcome.wasNoOp(error.isEmpty() ? outcome.rejection() : errorNamed(error));
+        });
+    }
+
+    /** A later version can have stored an error that this one does not know. */
+    private static ErrorCode errorNamed(String name) {
+        return Arrays.stream(ErrorCode.values())
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElse(ErrorCode.RESULT_FORGOTTEN);
+    }
+}

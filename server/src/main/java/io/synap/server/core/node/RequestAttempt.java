@@ -1,0 +1,33 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.IdempotencySessionId;
+
+/**
+ * Tells which attempt of a request a client has sent. Immutable.
+ *
+ * @param retryId the same in all attempts of a write that has no number in a session; otherwise NONE
+ * @param number from 1; 0 if the client does not count its attempts
+ */
+public record RequestAttempt(IdempotencySessionId retryId, long number) {
+    public static final RequestAttempt UNKNOWN = new RequestAttempt(IdempotencySessionId.NONE, 0);
+
+    private static final RequestAttempt FIRST = new RequestAttempt(IdempotencySessionId.NONE, 1);
+
+    /** @throws SynapException INVALID_ARGUMENT */
+    public static RequestAttempt of(IdempotencySessionId retryId, long number) {
+        if (retryId.isNone() && (number == 0 || number == 1)) {
+            return number == 0 ? UNKNOWN : FIRST;
+        }
+        if (number < 1) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'attempt' must be at least 1");
+        }
+        return new RequestAttempt(retryId, number);
+    }
+
+    /** Whether the client has sent no earlier attempt. */
+    public boolean isFirst() {
+        return number == 1;
+    }
+}
