@@ -7,13 +7,17 @@ import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.doctor.BackupInventoryFile;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.segment.WalSegmentNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +60,58 @@ final class BackupTest {
             assertThat(node.persistence().history().id()).isNotEqualTo(original.id());
             assertThat(node.persistence().manifest().manifest().histories()).contains(original);
         }
+    }
+
+    private ShardSequenceVector storeAndBackUp(Path target) throws IOException {
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            for (int i = 0; i < 3; i++) {
+                node.set(1, "key" + i, new byte[200]);
+            }
+        }
+        return BackupCreator.create(TestNode.DIRECTORY, files, target).sequences();
+    }
+
+    private void truncateLog(int bytes) throws IOException {
+        try (FileHandle log = files.open(
+                WalSegmentNames.path(TARGET, WalSegmentNames.list(files, TARGET).getLast()))) {
+            log.setSize(log.size() - bytes);
+        }
+    }
+
+    /** One of these lengths ends between two records, where the log itself shows no damage. */
+    @Test
+    void aBackupWithATruncatedLogIsRefused() throws IOException {
+        storeAndBackUp(TARGET);
+        DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
+        while (doctor.examine(TARGET).plan().kept().total() == 3) {
+            truncateLog(16);
+        }
+        for (int cut = 0; cut < 300; cut++) {
+            truncateLog(1);
+            assertThatThrownBy(this::restore).hasMessageContaining("has lost its last operations");
+        }
+    }
+
+    @Test
+    void aTruncatedBackupOfAnEarlierVersionIsRefused() throws IOException {
+        storeAndBackUp(TARGET);
+        files.delete(TARGET.resolve(BackupInventoryFile.NAME));
+        truncateLog(100);
+
+        assertThatThrownBy(this::restore).hasMessageContaining("the end of the log is lost");
+    }
+
+    @Test
+    void aBackupOfAReplicaInAFullSyncStaysIncompleteAndFollowsNobody() throws IOException {
+        ShardSequenceVector stored = storeAndBackUp(Path.of("/complete"));
+        new ReplicaOfState("primary:15600", "", false, ShardSequenceVector.of(shard -> stored.get(shard) + 1))
+                .write(files, TestNode.DIRECTORY);
+
+        assertThat(BackupCreator.create(TestNode.DIRECTORY, files, TARGET).describe())
+                .endsWith("INCOMPLETE");
+
+        assertThat(ReplicaOfState.hasFollowed(files, TARGET)).isFalse();
+        assertThatThrownBy(this::restore).hasMessageContaining("had not completed its full sync");
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.synap.protocol.rdb.RdbValueElement;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -57,6 +58,11 @@ final class LiveRedisImportSource implements RedisImportSource {
             index++;
         }
         identity.append(only.orElse(-1));
+    }
+
+    @Override
+    public Optional<String> missingSlots() {
+        return nodes.missingSlots();
     }
 
     private static List<Long> numbers(Node node) {

@@ -70,6 +70,7 @@ final class RdbExporter {
     }
 
     void export(RedisNodeConnections nodes) {
+        nodes.missingSlots().ifPresent(results::skipSlots);
         byte[] payload = LiveRedisImportSource.bytes(nodes.first().connection.call("FUNCTION", "DUMP"));
         for (byte[] code : RdbDumpPayload.libraries(payload, RedisImportSource.STRING_BYTES_MAX)) {
             file.library(code);

@@ -55,6 +55,11 @@ final class RedisImportCheckpoint {
                 (first, _) -> new Skipped(first.count + 1, first.example));
     }
 
+    /** See {@link RedisNodeConnections#missingSlots}. The number of these keys is unknown. */
+    void skipSlots(String reason) {
+        skip(reason, "all keys of these slots");
+    }
+
     /** Adds the results of another part of the import. */
     void add(RedisImportCheckpoint other) {
         imported += other.imported;

@@ -117,6 +117,7 @@ public final class RedisImportCommand {
                 output.note("the import is incomplete; the same command continues it");
                 throw failure;
             }
+            source.missingSlots().ifPresent(state::skipSlots);
             Files.deleteIfExists(file);
             CliResultBuilder results = counts(state);
             WriteCounter.Change change = WriteCounter.compare(state.writes, source.writes());

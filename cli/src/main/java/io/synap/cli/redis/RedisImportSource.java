@@ -1,5 +1,7 @@
 package io.synap.cli.redis;
 
+import java.util.Optional;
+
 /** The source of an import. Confined to one run. */
 interface RedisImportSource extends AutoCloseable {
 
@@ -15,6 +17,11 @@ interface RedisImportSource extends AutoCloseable {
     /** The value of the source's {@link WriteCounter}; empty if it has none. */
     default String writes() {
         return "";
+    }
+
+    /** See {@link RedisNodeConnections#missingSlots}. */
+    default Optional<String> missingSlots() {
+        return Optional.empty();
     }
 
     /** @param position one that was passed to {@link RedisImporter#reached}; empty for the start */

@@ -28,6 +28,9 @@ final class RedisNodeConnections implements AutoCloseable {
     /** The prefixes of errors that concern one command. After any other, the server cannot be used at present. */
     private static final Set<String> REFUSALS = Set.of("ERR", "NOPERM", "WRONGTYPE", "BUSYKEY", "LIMITREACHED");
 
+    /** The prefixes of errors about a slot that the server does not serve. */
+    private static final Set<String> NOT_SERVED = Set.of("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "ERR");
+
     /** Of Synap. */
     static final int DATABASES = 16;
 
@@ -117,6 +120,7 @@ final class RedisNodeConnections implements AutoCloseable {
     private final Node[] bySlot = new Node[HashSlots.SLOTS];
     private final ServerAddress seed;
     private final Set<String> layout;
+    private final long unlistedSlots;
 
     /** @param connect opens a connection and logs in */
     RedisNodeConnections(ServerAddress first, Function<ServerAddress, CliRespConnection> connect) {
@@ -129,6 +133,14 @@ final class RedisNodeConnections implements AutoCloseable {
         boolean isSingle =
                 ranges.stream().map(range -> primary(range, first)).distinct().count() < 2;
         seed = first;
+        unlistedSlots = ranges.isEmpty()
+                ? 0
+                : HashSlots.SLOTS
+                        - ranges.stream()
+                                .map(Value::elements)
+                                .mapToLong(range ->
+                                        range.get(1).integer() - range.get(0).integer() + 1)
+                                .sum();
         layout = layout(ranges, isSingle);
         try {
             for (Value range : isSingle ? List.<Value>of() : ranges) {
@@ -159,6 +171,38 @@ final class RedisNodeConnections implements AutoCloseable {
     /** Whether slots have moved, or have another primary. Afterwards a member of Synap forwards no commands. */
     boolean haveSlotsMoved(Node asked) {
         return !layout.isEmpty() && !layout.equals(layout(asked.slotRanges(), nodes.size() == 1));
+    }
+
+    /**
+     * Why scans of these servers miss a part of the cluster; empty if they do not. SCAN is silent about that, and CLUSTER SLOTS can be
+     * disabled or forbidden, so this also asks for one key of each shard. No replies may be outstanding.
+     */
+    Optional<String> missingSlots() {
+        if (unlistedSlots > 0) {
+            return Optional.of(unlistedSlots + " hash slots have no reachable primary");
+        }
+        long unasked = -1L;
+        for (int number = 0; unasked != 0; number++) {
+            byte[] key = ("synap-probe-" + number).getBytes(StandardCharsets.US_ASCII);
+            long shard = 1L << HashSlots.shardOf(key);
+            if ((unasked & shard) == 0) {
+                continue;
+            }
+            unasked &= ~shard;
+            try {
+                var _ = of(key).connection.call("TYPE", key);
+            } catch (SynapClientException failure) {
+                if (failure.code().equals("NOPERM") || failure.detail().contains("unknown command")) {
+                    break;
+                }
+                if (!NOT_SERVED.contains(failure.code())) {
+                    throw failure;
+                }
+                return Optional.of(
+                        of(key).address + " does not serve all hash slots: " + failure.code() + " " + failure.detail());
+            }
+        }
+        return Optional.empty();
     }
 
     private static ServerAddress primary(Value range, ServerAddress first) {

@@ -5,6 +5,7 @@ import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.doctor.BackupInventoryFile;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.doctor.RepairPlan;
@@ -37,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /** Copies the files of a manifest into an empty directory and verifies them. Confined to one thread. */
 final class BackupCopyJob {
@@ -52,12 +54,17 @@ final class BackupCopyJob {
     private static final List<String> EXTRA_FILES =
             List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredRunsFile.NAME);
 
+    private static final int LISTED_MAX = 10;
+
     private final FileStore files;
     private final Path source;
     private final Path target;
     private final RunFolder sourceRuns;
     private final RunFolder targetRuns;
-    private final List<String> warnings = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private final List<String> gaps = new ArrayList<>();
+    private final List<String> extraFiles = new ArrayList<>();
+    private boolean lacksHistory;
     private int count;
     private long bytes;
 
@@ -69,14 +76,39 @@ final class BackupCopyJob {
         this.targetRuns = new RunFolder(files, target);
     }
 
-    /** Copies snapshots, log segments and history files; the log is copied up to {@code end}. */
-    BackupReport run(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
-        copy(manifest, segments, end);
-        copyHistory(_ -> true);
-        return finish(manifest);
+    /** Reads the source, which is not in use, and fails if it is damaged. */
+    RepairPlan examineSource() throws IOException {
+        IntegrityReport examination = doctor(files).examineUnlocked(source);
+        examination.gaps().forEach(this::lacks);
+        return verified(source, examination);
     }
 
-    /** The first step of {@link #run}. */
+    void warn(String warning) {
+        warnings.add(warning);
+    }
+
+    /** Marks the copy as incomplete, for a reason that its files do not show. */
+    void lacks(String gap) {
+        gaps.add(gap);
+        warn(gap);
+    }
+
+    private boolean isComplete() {
+        return gaps.isEmpty() && !lacksHistory;
+    }
+
+    /** Deletes an incomplete copy, and fails. Its directory stays marked as unfinished, so no server starts on it. */
+    void refuseIncomplete() throws IOException {
+        if (!isComplete()) {
+            begin();
+            String listed = warnings.stream().limit(LISTED_MAX).collect(Collectors.joining("\n"));
+            String more = warnings.size() > LISTED_MAX ? "\nand " + (warnings.size() - LISTED_MAX) + " more" : "";
+            throw new IOException(source + " is incomplete:\n" + listed + more
+                    + "\nNothing was restored. To restore what it has, add --allow-incomplete.");
+        }
+    }
+
+    /** The first step: copies the snapshots, and the log up to {@code end}. */
     void copy(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         begin();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
@@ -91,13 +123,14 @@ final class BackupCopyJob {
         for (String name : EXTRA_FILES) {
             if (files.exists(source.resolve(name))) {
                 copy(name, Long.MAX_VALUE);
+                extraFiles.add(name);
             }
         }
     }
 
     /**
-     * The second step of {@link #run}: links or copies history files, and verifies them. One that the source has lost is a warning, because
-     * it must not prevent every backup of the other data.
+     * The second step: links or copies history files, and verifies them. One that the source has lost only makes the copy incomplete,
+     * because it must not prevent every backup of the other data.
      */
     void copyHistory(Predicate<RunId> needed) throws IOException {
         copyHistory(needed, (_, step) -> step.run());
@@ -150,7 +183,8 @@ final class BackupCopyJob {
                     .filter(run -> !present.contains(run))
                     .forEach(run -> warnOfLoss(sourceRuns.path(run) + " is missing"));
         } catch (CorruptDataException e) {
-            warnings.add("it is unknown whether history files are missing: " + e.describe());
+            lacksHistory = true;
+            warn("it is unknown whether history files are missing: " + e.describe());
         }
     }
 
@@ -174,7 +208,8 @@ final class BackupCopyJob {
     }
 
     private void warnOfLoss(String problem) {
-        warnings.add("the copy lacks sealed events: " + problem);
+        lacksHistory = true;
+        warn("the copy lacks sealed events: " + problem);
     }
 
     /** Counts the segments after this one, which the caller has added to the copy. */
@@ -186,14 +221,19 @@ final class BackupCopyJob {
         bytes += WalFiles.bytes(files, target, added);
     }
 
-    /** The last step of {@link #run}: writes the manifest, and verifies the copy. */
+    /** The last step: writes the manifest, and verifies the copy. */
     BackupReport finish(StorageManifest manifest) throws IOException {
         files.syncDirectory(target);
         ManifestFile.write(files, target, manifest);
-        RepairPlan content = verified(target, doctor(files).examineUnfinished(target));
+        IntegrityReport examination = doctor(files).examineUnfinished(target);
+        RepairPlan content = verified(target, examination);
+        examination.gaps().forEach(this::lacks);
+        if (manifest.isCopy()) {
+            BackupInventoryFile.write(files, target, content.kept(), extraFiles, gaps);
+        }
         files.delete(unfinished());
         files.syncDirectory(target);
-        return new BackupReport(target, content.kept(), count, bytes, List.copyOf(warnings));
+        return new BackupReport(target, content, count, bytes, List.copyOf(warnings), isComplete(), "");
     }
 
     /** Deletes the files of an unfinished copy that has filled its disk, which can be that of the server. */
@@ -205,11 +245,6 @@ final class BackupCopyJob {
         } catch (IOException e) {
             failure.addSuppressed(e);
         }
-    }
-
-    /** Reads a directory that is not in use, and fails unless everything is valid. */
-    static RepairPlan examine(FileStore files, Path directory) throws IOException {
-        return verified(directory, doctor(files).examineUnlocked(directory));
     }
 
     private static DataDirectoryDoctor doctor(FileStore files) {
@@ -254,6 +289,7 @@ final class BackupCopyJob {
         return WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name)
                 || EXTRA_FILES.contains(name)
+                || name.startsWith(BackupInventoryFile.NAME)
                 || name.startsWith(ManifestFile.NAME);
     }
 

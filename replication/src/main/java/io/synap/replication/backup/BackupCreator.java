@@ -4,10 +4,13 @@ import io.synap.protocol.tiering.RunId;
 import io.synap.protocol.tiering.RunStore;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
@@ -89,7 +92,8 @@ public final class BackupCreator {
     public static BackupReport create(Path directory, FileStore files, Path target, boolean withTail)
             throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            RepairPlan plan = BackupCopyJob.examine(files, directory);
+            BackupCopyJob job = new BackupCopyJob(files, directory, target);
+            RepairPlan plan = job.examineSource();
             StorageManifest manifest = ManifestFile.read(files, directory)
                     .withSnapshots(plan.base().stream().toList())
                     .withSegmentAtLeast(plan.end().segment())
@@ -97,9 +101,9 @@ public final class BackupCreator {
             List<Long> segments = WalSegmentNames.list(files, directory).stream()
                     .filter(number -> number >= plan.firstSegment())
                     .toList();
-            BackupCopyJob job = new BackupCopyJob(files, directory, target);
             job.copy(manifest, segments, plan.end());
             job.copyHistory(_ -> true);
+            checkFullSync(files, directory, plan.kept(), job);
             if (!withTail) {
                 return job.finish(manifest);
             }
@@ -108,7 +112,23 @@ public final class BackupCreator {
                 manifest = appendTail(directory, files, target, manifest, plan);
                 job.countAfter(plan.end().segment());
             }
-            return job.finish(manifest).with(tail.warnings());
+            tail.warnings().forEach(job::warn);
+            if (!tail.damage().isEmpty()) {
+                job.lacks(tail.warnings().getLast());
+            }
+            return job.finish(manifest);
+        }
+    }
+
+    /** The shards of a replica are at different moments until it has caught up after a full sync. */
+    static void checkFullSync(FileStore files, Path directory, ShardSequenceVector copied, BackupCopyJob job)
+            throws IOException {
+        try {
+            if (!ReplicaOfState.at(files, directory, "").completeAt().isWithin(copied)) {
+                job.lacks("the source is a replica that had not completed its full sync");
+            }
+        } catch (CorruptDataException e) {
+            job.lacks("it is unknown whether the source had completed its full sync: " + e.describe());
         }
     }
 

@@ -1,27 +1,44 @@
 package io.synap.replication.backup;
 
+import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
-/** The result of a backup or a restore, after verification. */
-public record BackupReport(Path target, ShardSequenceVector sequences, int files, long bytes, List<String> warnings) {
+/**
+ * The result of a backup or a restore, after its files were read again.
+ *
+ * @param isComplete whether it has all data of its source; otherwise the warnings say what it lacks
+ * @param scope the part of a cluster that the source is; empty if the source has all data
+ */
+public record BackupReport(
+        Path target,
+        RepairPlan content,
+        int files,
+        long bytes,
+        List<String> warnings,
+        boolean isComplete,
+        String scope) {
     /** Begins the line of a warning. */
     public static final String WARNING = "warning: ";
 
-    BackupReport with(List<String> found) {
-        return new BackupReport(
-                target,
-                sequences,
-                files,
-                bytes,
-                Stream.concat(warnings.stream(), found.stream()).toList());
+    public ShardSequenceVector sequences() {
+        return content.kept();
     }
 
-    /** A description in one line. */
+    public BackupReport withScope(String part) {
+        return new BackupReport(target, content, files, bytes, warnings, isComplete, part);
+    }
+
+    /** A description in one line. It says "verified" only if nothing is missing. */
     public String describe() {
-        return "%s: %d operations in %d files, %d bytes, verified"
-                .formatted(target.toAbsolutePath().normalize(), sequences.total(), files, bytes);
+        String result = !isComplete ? "INCOMPLETE" : scope.isEmpty() ? "verified" : "intact";
+        return "%s: %d operations in %d files, %d bytes, %s"
+                .formatted(
+                        target.toAbsolutePath().normalize(),
+                        sequences().total(),
+                        files,
+                        bytes,
+                        scope.isEmpty() ? result : result + "; " + scope);
     }
 }

@@ -7,6 +7,7 @@ import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.raft.AppliedIndex;
+import io.synap.replication.raft.RaftLogTail;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
@@ -24,10 +25,26 @@ public final class BackupRestorer {
     /**
      * Verifies a backup, copies it into an empty directory and verifies the copy. The copy starts a new history,
      * branched off the backup's, because the original server may have continued to run.
+     *
+     * @throws IOException also if the backup is incomplete
      */
     public static BackupReport restore(
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random) throws IOException {
-        RepairPlan content = BackupCopyJob.examine(files, backup);
+        return restore(backup, directory, files, clock, random, false);
+    }
+
+    /** As above, but it can accept an incomplete backup. The report then says what is missing. */
+    public static BackupReport restore(
+            Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random, boolean allowsIncomplete)
+            throws IOException {
+        BackupCopyJob job = new BackupCopyJob(files, backup, directory);
+        RepairPlan content = job.examineSource();
+        if (AppliedIndex.isMember(backup)
+                && RaftLogTail.read(files, backup, content.kept(), _ -> {}).operations() > 0) {
+            job.lacks("it is the data directory of a member, and some writes are only in its Raft log; './synap backup"
+                    + " --data' includes them");
+        }
+        BackupCreator.checkFullSync(files, backup, content.kept(), job);
         StorageManifest manifest = ManifestFile.read(files, backup);
         StorageManifest restored = manifest.branched(
                 ReplicationHistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
@@ -38,7 +55,12 @@ public final class BackupRestorer {
                 throw new IOException(directory
                         + " is not empty: it contains a Raft log or a full sync, which would change the restored data");
             }
-            return new BackupCopyJob(files, backup, directory).run(restored, segments, content.end());
+            job.copy(restored, segments, content.end());
+            job.copyHistory(_ -> true);
+            if (!allowsIncomplete) {
+                job.refuseIncomplete();
+            }
+            return job.finish(restored);
         }
     }
 }

@@ -47,7 +47,15 @@ final class IntegrityChecker {
         examineSnapshots();
         List<Long> numbers = WalSegmentNames.list(files, directory);
         examineLog(numbers);
-        return new IntegrityReport(List.copyOf(findings), plan(numbers));
+        RepairPlan plan = plan(numbers);
+        if (isBackup()) {
+            BackupInventoryFile.gaps(files, directory, plan.kept()).forEach(gap -> add(Severity.PARTIAL, gap));
+        }
+        return new IntegrityReport(List.copyOf(findings), plan);
+    }
+
+    private boolean isBackup() {
+        return manifest.filter(StorageManifest::isCopy).isPresent();
     }
 
     /** The manifest, if it is valid. */
@@ -120,6 +128,12 @@ final class IntegrityChecker {
                 add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(size(scan)));
             case WalEndState.Unclosed ignored ->
                 add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(size(scan)));
+            // A backup ends with a whole record, so this is no interrupted write.
+            case WalEndState.Torn torn
+            when isBackup() ->
+                add(
+                        Severity.PARTIAL,
+                        "the end of the log is lost: " + torn.damage().describe());
             case WalEndState.Torn torn ->
                 add(
                         Severity.WARNING,

@@ -12,6 +12,8 @@ public record IntegrityFinding(Severity severity, String text) {
         DAMAGE,
         /** The server starts, but a history file that it needs is missing or damaged. No repair can restore it. */
         LOSS,
+        /** The server starts, but this backup lacks data of its source. No repair can restore it. */
+        PARTIAL,
         /** The server starts. A history file is damaged that is not needed, or that the log can replace after a repair. */
         STALE
     }

@@ -23,6 +23,14 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
         return has(Severity.LOSS);
     }
 
+    /** What a backup lacks, apart from history files. */
+    public List<String> gaps() {
+        return findings.stream()
+                .filter(finding -> finding.severity() == Severity.PARTIAL)
+                .map(IntegrityFinding::text)
+                .toList();
+    }
+
     IntegrityReport with(List<IntegrityFinding> more) {
         return new IntegrityReport(
                 Stream.concat(findings.stream(), more.stream()).toList(), plan);
@@ -50,6 +58,8 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                 A cluster member or a replica fetches the file. Otherwise copy the file of that name from a
                 backup or another copy of the data, or trim the events.
                 """);
+        } else if (has(Severity.PARTIAL)) {
+            text.append("A repair cannot complete a backup. 'restore --allow-incomplete' restores what it has.\n");
         } else if (!isRepairable()) {
             text.append("Nothing to repair.\n");
         }

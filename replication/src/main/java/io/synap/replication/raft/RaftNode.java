@@ -115,6 +115,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         State initial = membership.state();
         ClusterMember self = group.member(name);
         ensurePortFree(host, self.port());
+        DuplicateMemberCheck.ensureAbsent(group, self);
         MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, data.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);

@@ -11,6 +11,7 @@ import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
@@ -130,6 +131,15 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
+    void aRestoreFromTheDirectoryOfAMemberDoesNotOmitTheTailSilently() throws IOException {
+        Path survivor = survivor("a");
+
+        assertThatThrownBy(() -> BackupRestorer.restore(
+                        survivor, folder.resolve("restored"), files, Clock.systemUTC(), new Random(1)))
+                .hasMessageContaining("only in its Raft log");
+    }
+
+    @Test
     void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
         Path survivor = survivor("a");
         Path file = RaftLogSegment.after(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)
@@ -141,6 +151,7 @@ final class ClusterQuorumRecoveryTest {
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
 
         assertThat(report.warnings()).last().asString().contains("unusable after entry 2");
+        assertThat(report.describe()).endsWith("INCOMPLETE");
         assertThat(operations(folder.resolve("backup"))).isEqualTo(2);
     }
 

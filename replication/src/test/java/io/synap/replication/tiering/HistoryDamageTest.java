@@ -199,6 +199,36 @@ class HistoryDamageTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aBackupThatLacksAFileIsRestoredOnlyOnRequest(Damage damage) throws IOException {
+        List<RunId> runs = storeTwoRuns();
+        assertThat(BackupCreator.create(DIRECTORY, files, BACKUP).describe()).endsWith("verified");
+        RunFolder copied = new RunFolder(files, BACKUP);
+        inflict(damage, copied.path(runs.getFirst()), copied.path(runs.getLast()));
+        Path restored = Path.of("/restored");
+
+        assertThatThrownBy(() -> BackupRestorer.restore(BACKUP, restored, files, Clock.systemUTC(), new Random(1)))
+                .hasMessageContainingAll(runs.getFirst().toString(), "--allow-incomplete");
+        assertThatThrownBy(() -> new HistoryNode(files, restored, true, 3)).isInstanceOf(IOException.class);
+
+        assertThat(BackupRestorer.restore(BACKUP, restored, files, Clock.systemUTC(), new Random(1), true)
+                        .describe())
+                .endsWith("INCOMPLETE");
+        assertThat(new RunFolder(files, restored).list()).contains(runs.getLast());
+    }
+
+    @Test
+    void aBackupWithoutItsListOfFilesIsIncomplete() throws IOException {
+        storeTwoRuns();
+        BackupCreator.create(DIRECTORY, files, BACKUP);
+        files.delete(BACKUP.resolve(RequiredRunsFile.NAME));
+
+        assertThat(doctor.examine(BACKUP).describe())
+                .contains("PARTIAL", RequiredRunsFile.NAME)
+                .doesNotContain("Nothing to repair");
+    }
+
     @Test
     void quarantinedDataKeepsItsFiles() throws IOException {
         List<RunId> runs = storeTwoRuns();

@@ -9,6 +9,7 @@ import io.synap.protocol.text.FilePaths;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.HttpConfig;
 import io.synap.server.config.SynapConfig;
 import java.io.IOException;
@@ -104,8 +105,12 @@ final class BackupCommand implements Callable<Integer> {
 
     private int copy(Path folder) throws IOException {
         DataDirectoryChecks.refuseForeign(folder);
-        BackupReport report = BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly);
-        System.out.println(report.describe());
+        return print(BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly));
+    }
+
+    /** Prints the result of a backup or a restore, and returns the exit code. */
+    static int print(BackupReport report) throws IOException {
+        System.out.println(ShardGroupScope.addTo(report).describe());
         report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
         return ServerExitCodes.OK;
     }

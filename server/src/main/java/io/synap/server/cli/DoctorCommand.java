@@ -4,6 +4,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.server.cluster.sharding.ShardGroupScope;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,11 +41,16 @@ final class DoctorCommand implements Callable<Integer> {
         DataDirectoryDoctor doctor =
                 new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
         IntegrityReport found = repair ? doctor.repair(directory) : doctor.examine(directory);
+        String scope = found.isDamaged() ? "" : ShardGroupScope.of(directory, found.plan());
+        if (!scope.isEmpty()) {
+            System.out.println("NOTE    the directory has " + scope);
+        }
         System.out.println(found.describe());
         if (repair && found.isRepairable()) {
             System.out.println(found.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
-        return found.lacksHistory() || (found.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
+        boolean lacksData = found.lacksHistory() || (!found.gaps().isEmpty() && !found.isDamaged());
+        return lacksData || (found.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

@@ -9,6 +9,7 @@ import java.time.Clock;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Installs a backup as a data directory. */
@@ -20,6 +21,11 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();
 
+    @Option(
+            names = "--allow-incomplete",
+            description = "Restore a backup that lacks data, such as history files, and list what is missing.")
+    private boolean allowsIncomplete;
+
     @Parameters(paramLabel = "BACKUP", description = "The backup's folder.")
     private Path backup = Path.of("");
 
@@ -27,9 +33,12 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         DataDirectoryChecks.refuseForeign(backup);
         BackupReport report = BackupRestorer.restore(
-                backup, options.load().persistence().dir(), new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
-        System.out.println(report.describe());
-        report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
-        return ServerExitCodes.OK;
+                backup,
+                options.load().persistence().dir(),
+                new DiskFileStore(),
+                Clock.systemUTC(),
+                new SecureRandom(),
+                allowsIncomplete);
+        return BackupCommand.print(report);
     }
 }

@@ -10,6 +10,7 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.core.durability.PersistenceMetrics;
@@ -91,6 +92,8 @@ final class AdminOperations {
                         "name", name,
                         "files", report.files(),
                         "bytes", report.bytes(),
+                        "complete", report.isComplete(),
+                        "scope", report.scope(),
                         "operations", report.sequences().total()));
     }
 
@@ -125,13 +128,15 @@ final class AdminOperations {
 
     private static BackupReport backup(NodePersistence persistence, Path target) throws IOException {
         ensureAbsent(target);
+        BackupReport report;
         try {
-            return BackupCreator.create(persistence, new DiskFileStore(), target);
+            report = BackupCreator.create(persistence, new DiskFileStore(), target);
         } catch (IOException failed) {
             // A concurrent request may have completed a backup with the same name.
             ensureAbsent(target);
             throw failed;
         }
+        return ShardGroupScope.addTo(report);
     }
 
     /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */

@@ -100,6 +100,9 @@ final class GridWiring implements AutoCloseable {
             found = new GroupDiscovery(config.grid(), grid, config.tls().ofMembers()).await();
         }
         NodeStorage storage = NodeStorage.open(config, clock);
+        if (grid != null) {
+            grid.suspendWhile(storage.node().groups().recognition()::isCopy);
+        }
         try {
             if (found != null) {
                 found.write(config.persistence().dir());

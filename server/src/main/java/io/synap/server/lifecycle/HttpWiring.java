@@ -34,6 +34,7 @@ import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.completion.CompletionEventPublisher;
@@ -280,6 +281,10 @@ final class HttpWiring implements ServerAdmin {
         }
         if (grid.isPending()) {
             return new Readiness(false, PendingGroupRule.REASON);
+        }
+        ShardGroupTopology groups = storage.node().groups();
+        if (groups.recognition().isCopy()) {
+            return new Readiness(groups.served() != 0, groups.describeCopy());
         }
         NodePersistence persistence = storage.persistence();
         if (persistence == null) {

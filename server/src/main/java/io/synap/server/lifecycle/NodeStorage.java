@@ -26,6 +26,7 @@ import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
+import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.HistoryConfig;
 import io.synap.server.config.PersistenceConfig;
@@ -124,6 +125,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
                 leadership.links().servesReads(config.cluster().reads() == ReadLocation.MEMBER);
                 node.joinCluster(leadership);
+            } else if (following.isPrimary()) {
+                ShardGroupScope.markStandaloneCopy(node);
             }
             node.become(replicatedLog == null ? role(following, engine) : ReplicationRole.REPLICA);
             followLevel(node, persistence);

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +87,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private volatile boolean listsSelf;
     private volatile int foreignNodes;
     private volatile String failure = "";
+    private volatile BooleanSupplier isSuspended = () -> false;
 
     /** Guarded by {@link #sending}. */
     private long sequence;
@@ -104,6 +106,11 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
         supervisor.start();
     }
 
+    /** While this condition holds, the node publishes nothing, and stays out of the grid from its next maintenance on. */
+    public void suspendWhile(BooleanSupplier condition) {
+        isSuspended = condition;
+    }
+
     private void supervise() {
         try {
             long pauseMillis;
@@ -120,7 +127,10 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     /** Returns the milliseconds until the next call. */
     private long maintainTransport() {
         try {
-            if (transport.isRunning()) {
+            if (isSuspended.getAsBoolean()) {
+                transport.close();
+                updateDirectory(List.of());
+            } else if (transport.isRunning()) {
                 transport.repair();
             } else {
                 startTransport();
@@ -233,7 +243,8 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     public boolean publish(String topic, byte[] body) {
         boolean accepted;
         synchronized (sending) {
-            accepted = transport.publish(signer.encode(new Message(self.incarnation(), ++sequence, topic, body)));
+            accepted = !isSuspended.getAsBoolean()
+                    && transport.publish(signer.encode(new Message(self.incarnation(), ++sequence, topic, body)));
         }
         (accepted ? sent : dropped).increment();
         return accepted;

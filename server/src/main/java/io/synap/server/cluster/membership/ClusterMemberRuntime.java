@@ -157,6 +157,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         leadership.setLeaderContactCheck(() -> leadership.leader() != null
                 && node.time().now() - log.time() < LeaderTracker.AGE_MILLIS_MAX
                 && !divergenceDetector.hasDiverged());
+        groups.startPolling();
         divergenceDetector.start();
         Thread.ofVirtual()
                 .name("synap-certificate-check")

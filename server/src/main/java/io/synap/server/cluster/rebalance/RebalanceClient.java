@@ -56,7 +56,8 @@ public final class RebalanceClient {
             try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST, TIMEOUT)) {
                 return RebalanceCodec.read(ShardGroupRpcClient.bodyOf(first.call(kind, body)));
             } catch (RpcRefusedException refused) {
-                if (clients.node().groups().allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
+                ShardGroupTopology groups = clients.node().groups();
+                if (groups.recognition().isCopy() || groups.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
                     throw refused;
                 }
                 throw new SynapException(

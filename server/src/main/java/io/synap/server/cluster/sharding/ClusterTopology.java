@@ -60,6 +60,19 @@ public record ClusterTopology(
         return next.size() == members.size() ? this : new ClusterTopology(clusterId, self, next.lastKey(), next);
     }
 
+    /** The other groups, for a message. */
+    String describeOthers() {
+        return others().stream()
+                .map(String::valueOf)
+                .collect(Collectors.joining(", ", others().size() == 1 ? "group " : "the groups ", ""));
+    }
+
+    /** What a copy of this group tells its clients and its operator. */
+    String describeCopy(String evidence) {
+        return "this server has a copy of shard group " + self + " (" + evidence + "). It lacks the data of "
+                + describeOthers() + ", and forwards nothing; see docs/operations/backup.md";
+    }
+
     String print() {
         StringBuilder text = new StringBuilder(clusterId + " " + self + " " + last);
         members.forEach(

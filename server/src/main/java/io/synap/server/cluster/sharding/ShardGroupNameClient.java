@@ -89,6 +89,12 @@ public final class ShardGroupNameClient {
 
     /** Adds the group that this node leads to the cluster, under a name. */
     public void register(String group, DataNode node) throws IOException, InterruptedException {
+        if (node.groups().self() != ShardGroupTopology.FIRST) {
+            // This fails for a copy, whose registration would replace the addresses of its original.
+            try (ShardLeaderClient first = new ShardLeaderClientFactory(node, own).of(ShardGroupTopology.FIRST)) {
+                var _ = ShardGroupStatus.fetch(first);
+            }
+        }
         var _ = call(own, firstGroup, ShardGroupNameRegistry.REGISTER, out -> {
             out.writeUTF(group);
             out.writeUTF(ClusterTopology.print(own.others("")));

@@ -67,10 +67,14 @@ final class ShardGroupPoller {
                         schedule.complete();
                     }
                     answered = true;
+                } catch (GroupCopyGuard.UndecidedException notYet) {
+                    LOG.debug("group {} is polled later", group, notYet);
                 } catch (IOException | RuntimeException unreachable) {
                     groups.leader(group, null);
                     hints.polled(group, ShardGroupHints.NO_REVISION);
-                    if (answered && !Thread.currentThread().isInterrupted()) {
+                    if (answered
+                            && !groups.recognition().isCopy()
+                            && !Thread.currentThread().isInterrupted()) {
                         LOG.warn("the leader of group {} does not answer: {}", group, unreachable.getMessage());
                     }
                     answered = false;
@@ -86,6 +90,8 @@ final class ShardGroupPoller {
         long begin = System.nanoTime();
         ShardGroupStatus state = ShardGroupStatus.fetch(client);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
+        // The other group can have listed this one since the guard has admitted the poll.
+        new GroupCopyGuard(clients).check(group, state.topology());
         state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves));
         groups.featureLevel(group, state.featureLevel());
         // Clients of a group that was removed must not reach the cluster.

@@ -240,6 +240,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         } catch (IOException failed) {
             // They lead to the same server.
             close(open);
+            client.close();
             throw failed;
         }
         if (!open.offerFirst(client)) {

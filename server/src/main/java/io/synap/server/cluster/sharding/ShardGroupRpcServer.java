@@ -156,7 +156,13 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             }
         });
         readTopology();
-        threads.execute(this::run);
+    }
+
+    /** Called after the start of the Raft node, which fails the node if its data directory was copied from another member. */
+    public void startPolling() {
+        if (node.failure() == null) {
+            threads.execute(this::run);
+        }
     }
 
     /** Called before this member serves as the leader. See {@link RestoredGroupFence#onElected}. */
@@ -190,7 +196,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 if (node.role() == ReplicationRole.PRIMARY) {
                     resumeMigrations();
                 }
-                updateFence();
+                updateRecords();
                 files.removeAbandoned();
                 long millis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
                 var _ = changed.tryAcquire(millis, TimeUnit.MILLISECONDS);
@@ -200,9 +206,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
     }
 
-    private void updateFence() throws InterruptedException {
+    private void updateRecords() throws InterruptedException {
         try {
             fence.update();
+            new GroupCopyGuard(clients).store(writer);
         } catch (IOException notNow) {
             LOG.debug("the next round tries again", notNow);
         }

@@ -44,6 +44,9 @@ public final class ShardLeaderClient implements Closeable {
     private final Duration timeout;
     private @Nullable ShardGroupRpcConnection connection;
 
+    /** Null for the clients that add a group to the cluster. */
+    private @Nullable GroupCopyGuard guard;
+
     /** The member that is called instead of the leader. */
     private @Nullable ClusterMember only;
 
@@ -69,7 +72,14 @@ public final class ShardLeaderClient implements Closeable {
     ShardLeaderClient toMember(ClusterMember member) {
         ShardLeaderClient client = new ShardLeaderClient(own, number, members, list, timeout);
         client.only = member;
+        client.guard = guard;
         return client;
+    }
+
+    /** Lets a guard admit each request of this client. */
+    ShardLeaderClient guardedBy(GroupCopyGuard admitting) {
+        guard = admitting;
+        return this;
     }
 
     /**
@@ -78,6 +88,18 @@ public final class ShardLeaderClient implements Closeable {
      * @throws IOException a {@link RpcRefusedException}, or another one if the outcome is not known
      */
     public DataInputStream call(String kind, Body body) throws IOException {
+        if (guard != null) {
+            guard.admit(number, kind, this);
+        }
+        return send(kind, body);
+    }
+
+    /** For the guard. This request changes nothing in the other group. */
+    ShardGroupStatus fetchStatusUnguarded() throws IOException {
+        return ShardGroupStatus.read(send(ShardGroupStatus.REQUEST, Body.NONE));
+    }
+
+    private DataInputStream send(String kind, Body body) throws IOException {
         byte[] request = ShardGroupRpcCodec.bytes(out -> {
             ClusterTopology known = list.get();
             out.writeUTF(known.clusterId());

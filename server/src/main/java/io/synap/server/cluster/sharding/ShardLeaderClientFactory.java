@@ -26,7 +26,8 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient own, Suppl
 
     /** A client for the leader of a group. The caller closes it. */
     public ShardLeaderClient of(int group, Duration timeout) {
-        return new ShardLeaderClient(own, group, () -> members(group), this::topology, timeout);
+        return new ShardLeaderClient(own, group, () -> members(group), this::topology, timeout)
+                .guardedBy(new GroupCopyGuard(this));
     }
 
     ShardLeaderClient of(int group) {
@@ -37,7 +38,7 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient own, Suppl
      * A client for the members of a group. It blocks for another group, and works while that has no leader.
      *
      * @throws SynapException INVALID_ARGUMENT if there is no such group
-     * @throws IOException if none of its members answers
+     * @throws IOException if none of its members answers, or this node is a copy
      */
     public RaftGroupClient discover(int group) throws IOException {
         if (group == node.groups().self()) {
@@ -46,6 +47,9 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient own, Suppl
         List<ClusterMember> known = members(group);
         if (known.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + group);
+        }
+        if (node.groups().recognition().isCopyFor(group)) {
+            throw new RpcRefusedException(node.groups().recognition().notice());
         }
         RaftGroupClient other = own.other(known);
         IOException silent = new IOException("no member of group " + group + " answers");

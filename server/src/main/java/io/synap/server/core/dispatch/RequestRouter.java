@@ -140,7 +140,8 @@ final class RequestRouter {
     }
 
     private boolean forward(PendingReply reply, ShardNotServedException away) {
-        SynapException refusal = access.refusalToRepeat(away.shard());
+        // A copy of a shard group has no group to wait for.
+        SynapException refusal = away.code() == ErrorCode.CLUSTER_REFUSED ? away : access.refusalToRepeat(away.shard());
         if (refusal != null) {
             ReplyScheduler.fail(reply, refusal);
             return false;

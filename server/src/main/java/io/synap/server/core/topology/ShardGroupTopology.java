@@ -46,6 +46,7 @@ public final class ShardGroupTopology {
     private final Map<Integer, Integer> reportedLevels = new ConcurrentHashMap<>();
     private final SharedTopicTable sharedTopics;
     private final ShardMoveNotifier watches = new ShardMoveNotifier();
+    private final GroupRecognition recognition = new GroupRecognition();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
 
@@ -108,6 +109,7 @@ public final class ShardGroupTopology {
         others = List.copyOf(further);
         leaders.keySet().retainAll(further);
         reportedLevels.keySet().retainAll(further);
+        recognition.retain(further);
         changeListeners.forEach(Runnable::run);
     }
 
@@ -221,6 +223,10 @@ public final class ShardGroupTopology {
         }
     }
 
+    public GroupRecognition recognition() {
+        return recognition;
+    }
+
     public SharedTopicTable sharedTopics() {
         return sharedTopics;
     }
@@ -257,6 +263,7 @@ public final class ShardGroupTopology {
     /** Whether a shard is leaving or fenced, and requests for it should still wait until a group serves it. */
     public boolean isAwaited(int shard) {
         return isSuspended(shard)
+                && !recognition.isCopy()
                 && System.nanoTime() - placedNanos.get(shard)
                         < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
     }
@@ -275,6 +282,9 @@ public final class ShardGroupTopology {
             int shard = Long.numberOfTrailingZeros(rest);
             ShardPlacement placement = engine.shard(shard).placement();
             State state = placement.state();
+            if (recognition.isCopy() && !engine.shard(shard).isServed() && recognition.isCopyFor(owner(shard))) {
+                return new ShardNotServedException(shard, ErrorCode.CLUSTER_REFUSED, describeCopy());
+            }
             if (state == State.LEAVING) {
                 return ShardNotServedException.moving(shard);
             }
@@ -296,6 +306,14 @@ public final class ShardGroupTopology {
             return null;
         }
         return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
+    }
+
+    /** What this copy is and lacks, and how an operator lets it serve; empty if the node is no copy. */
+    public String describeCopy() {
+        return recognition.isCopy() && !others.isEmpty() && isAnySuspended()
+                ? recognition.notice() + ". To serve its data, run './synap cluster take-over " + self
+                        + "' on this copy, with --lost GROUP for each other group"
+                : recognition.notice();
     }
 
     /** Why a superseded shard is not served, and what an operator can do. */

@@ -198,6 +198,10 @@ public class ShardGroupCluster implements AutoCloseable {
         return send(group, method, "/api/v1" + path, body);
     }
 
+    String readiness(int group) {
+        return send(group, "GET", "/health/ready", "");
+    }
+
     public String metrics(int group) {
         return send(group, "GET", "/metrics", "");
     }

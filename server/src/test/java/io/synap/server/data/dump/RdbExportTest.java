@@ -2,6 +2,7 @@ package io.synap.server.data.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.process.FaultProxy;
 import io.synap.server.transport.resp.RawRespConnection;
@@ -64,6 +65,25 @@ final class RdbExportTest extends RedisMigrationFixture {
         startRedis("valkey-server");
         RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));
         assertThat(theirs.call("HPEXPIRETIME", "hash", "FIELDS", "1", "a")).contains(RedisSampleData.DEADLINE);
+    }
+
+    @Test
+    @Tag("nightly")
+    void exportAndImportReportAShardGroupThatTheyMiss() throws IOException {
+        ShardGroupCluster groups = startShardGroups();
+        assertThat(export()).endsWith("skipped 0 [0]");
+        assertThat(groups.post(1, "/backups?name=part", "")).startsWith("200");
+
+        groups.stop(2);
+        Eventually.until(() -> groups.node(1).groups().leader(2) == null);
+        assertThat(export()).contains("hash slots have no reachable primary").endsWith("[1]");
+
+        groups.start(2, "cluster.enabled=false", "persistence.dir=" + folder.resolve("group1/backups/part"));
+        String copy = "redis://127.0.0.1:" + groups.server(2).respPort();
+        assertThat(start("import", "redis", copy, "--state", folder.resolve("state"))
+                        .result())
+                .contains("does not serve all hash slots", "copy of shard group 1")
+                .endsWith("[1]");
     }
 
     @Test

@@ -1,0 +1,62 @@
+package io.synap.replication.doctor;
+
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ShardSequenceVector;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * States what a backup contained when it was taken. Without it, a truncated log and a missing optional file would look valid. Backups of
+ * earlier versions lack it, and no server reads it. Thread-safe, no state.
+ */
+public final class BackupInventoryFile {
+    public static final String NAME = "INVENTORY";
+
+    private static final String HEADER = "synap-inventory 1";
+    private static final String SEQUENCES = "sequences ";
+    private static final String FILE = "file ";
+    private static final String GAP = "gap ";
+
+    private BackupInventoryFile() {}
+
+    /**
+     * @param names the files that the manifest does not list
+     * @param gaps what the source lacked already, if the backup's files do not show it
+     */
+    public static void write(
+            FileStore files, Path backup, ShardSequenceVector sequences, List<String> names, List<String> gaps)
+            throws IOException {
+        StringBuilder text = new StringBuilder(HEADER + "\n" + SEQUENCES + sequences + "\n");
+        names.forEach(name -> text.append(FILE).append(name).append('\n'));
+        gaps.forEach(
+                gap -> text.append(GAP).append(gap.replaceAll("[^ -~]", "?")).append('\n'));
+        ChecksummedTextFile.write(files, backup, NAME, text.toString());
+    }
+
+    /** Describes each thing that a backup with these sequences lacks. */
+    static List<String> gaps(FileStore files, Path backup, ShardSequenceVector present) throws IOException {
+        Path path = backup.resolve(NAME);
+        String text;
+        try {
+            text = files.exists(path) ? ChecksummedTextFile.read(files, path) : "";
+        } catch (CorruptDataException e) {
+            return List.of("it is unknown whether the backup is complete: " + e.describe());
+        }
+        List<String> gaps = new ArrayList<>();
+        for (String line : text.lines().toList()) {
+            String value = line.substring(line.indexOf(' ') + 1);
+            if (line.startsWith(SEQUENCES) && !ShardSequenceVector.parse(value).isWithin(present)) {
+                gaps.add("the log in " + backup + " has lost its last operations");
+            } else if (line.startsWith(FILE) && !files.exists(backup.resolve(value))) {
+                gaps.add(backup.resolve(value) + " is missing");
+            } else if (line.startsWith(GAP)) {
+                gaps.add(value);
+            }
+        }
+        return gaps;
+    }
+}

@@ -1,0 +1,42 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Refuses the start of a member whose settings were copied to another machine, while the original runs. No state; it blocks. */
+final class DuplicateMemberCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(DuplicateMemberCheck.class);
+
+    /** Each start waits this long if the address drops packets, as that of a replaced container does. */
+    private static final int CONNECT_MILLIS_MAX = 250;
+
+    private DuplicateMemberCheck() {}
+
+    /**
+     * Called before this server listens, so whoever answers at its address is another server.
+     *
+     * @throws IOException if a member of a cluster answers there
+     */
+    static void ensureAbsent(RaftGroupClient group, ClusterMember self) throws IOException {
+        if (answers(group.other(List.of(self)), self)) {
+            throw new IOException("another server runs as the member " + self
+                    + ", so this one is a copy; give it addresses of its own in cluster.nodes");
+        }
+    }
+
+    private static boolean answers(RaftGroupClient client, ClusterMember member) {
+        try {
+            try (Socket probe = new Socket()) {
+                probe.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
+            }
+            return client.clusterId(member).isPresent();
+        } catch (IOException absent) {
+            LOG.debug("no other server answers as {}", member, absent);
+            return false;
+        }
+    }
+}

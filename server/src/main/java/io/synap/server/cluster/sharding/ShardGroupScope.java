@@ -1,0 +1,46 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.replication.backup.BackupReport;
+import io.synap.replication.doctor.RepairPlan;
+import io.synap.replication.doctor.SystemRecordReader;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.server.core.node.DataNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Says which part of a sharded cluster some data is. No state; its methods block. */
+public final class ShardGroupScope {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardGroupScope.class);
+
+    private ShardGroupScope() {}
+
+    /** Names the group of a backup or of a stopped server's directory; empty if its cluster has no other group. */
+    public static String of(Path directory, RepairPlan content) throws IOException {
+        ClusterTopology topology = ClusterTopology.of(
+                SystemRecordReader.read(new DiskFileStore(), directory, content, ClusterTopology.RECORD));
+        return topology.others().isEmpty()
+                ? ""
+                : "only shard group " + topology.self() + ", without " + topology.describeOthers();
+    }
+
+    /** The report with the group of its backup or its restored directory. */
+    public static BackupReport addTo(BackupReport report) throws IOException {
+        return report.withScope(of(report.target(), report.content()));
+    }
+
+    /** Marks a standalone server as a copy if its data is that of one shard group among several. */
+    public static void markStandaloneCopy(DataNode node) {
+        if (node.groups().servesAll()) {
+            return;
+        }
+        ClusterTopology topology = ClusterTopology.of(ShardGroupNameRegistry.read(node, ClusterTopology.RECORD));
+        String notice = topology.describeCopy("it runs without cluster.enabled");
+        for (int group : topology.others()) {
+            if (node.groups().recognition().rejectedBy(group, notice)) {
+                LOG.warn("{}", notice);
+            }
+        }
+    }
+}
