@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -162,13 +163,15 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax);
         long end = input.appendBarrier();
         input.endBatch();
-        if (!awaitCommitted(end, deadline)) {
+        // The commit is awaited later, because read barriers can keep entries in flight for as long as this member
+        // proposes.
+        if (!awaitProposals(
+                () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().end()) >= end, deadline)) {
             return false;
         }
         stopProposing();
         transferBarrier = input.appendBarrier();
-        // Reads can have asked for a barrier until then.
-        if (!awaitCommitted(end, deadline)) {
+        if (!awaitProposals(() -> commitPosition >= end && inFlight.isEmpty(), deadline)) {
             transferBarrier = 0;
             startProposing();
             return false;
@@ -177,9 +180,9 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         return true;
     }
 
-    private boolean awaitCommitted(long position, long deadline) throws InterruptedException {
+    private boolean awaitProposals(BooleanSupplier condition, long deadline) throws InterruptedException {
         synchronized (inFlight) {
-            while (commitPosition < position || !inFlight.isEmpty()) {
+            while (!condition.getAsBoolean()) {
                 long left = deadline - System.nanoTime();
                 if (left <= 0 || failure.isSet()) {
                     return false;
@@ -237,6 +240,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         ByteBuffer.wrap(entry).putLong(leaderTerm).putLong(proposed);
         synchronized (inFlight) {
             inFlight.add(new Proposal(proposed, input.ring.consumed(), System.nanoTime()));
+            inFlight.notifyAll();
         }
         pacer.proposed(System.nanoTime());
         to.propose(entry);
@@ -247,6 +251,14 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Whether this member is about to propose another entry. */
     public boolean hasUnproposedRecords() {
         return thread != null && input.waitingBytes() > 0;
+    }
+
+    /** How long the oldest proposed entry has waited for its commit at this {@link System#nanoTime}; 0 if none waits. */
+    public long commitWaitNanos(long nowNanos) {
+        synchronized (inFlight) {
+            Proposal oldest = inFlight.peek();
+            return oldest == null ? 0 : nowNanos - oldest.nanos();
+        }
     }
 
     private boolean isFull() {

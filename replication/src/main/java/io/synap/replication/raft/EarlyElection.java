@@ -67,6 +67,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
 
     private final LongAdder started = new LongAdder();
     private volatile BooleanSupplier enabled = () -> false;
+    private volatile BooleanSupplier yields = () -> false;
     private volatile @Nullable Thread thread;
 
     /** Null before the first append. */
@@ -97,6 +98,11 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
 
     void enableWhen(BooleanSupplier condition) {
         enabled = condition;
+    }
+
+    /** While the condition holds, this member reports an empty log, so that another one becomes the candidate. It still votes. */
+    void yieldWhen(BooleanSupplier condition) {
+        yields = condition;
     }
 
     long started() {
@@ -161,7 +167,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 .setTerm(member.getInfo().getCurrentTerm())
                 .setSuspects(leader().isPresent() && detector.suspects());
         TermIndex last = member.getRaftLog().getLastEntryTermIndex();
-        if (last != null) {
+        if (last != null && !yields.getAsBoolean()) {
             own.setLastTerm(last.getTerm()).setLastIndex(last.getIndex());
         }
         return own.build();
@@ -228,7 +234,9 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         others.keySet().retainAll(voters.stream().map(ClusterMember::name).toList());
         boolean waits = others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < MINORITY_NANOS_MAX;
         LeaderSuspicion own = suspicion();
-        if (waits || !isCandidate(ClusterMember.name(member.getId()), own, others, voters.size())) {
+        if (waits
+                || yields.getAsBoolean()
+                || !isCandidate(ClusterMember.name(member.getId()), own, others, voters.size())) {
             return false;
         }
         attemptedTerm = own.getTerm();

@@ -1,6 +1,7 @@
 package io.synap.replication.raft;
 
 import java.lang.ref.WeakReference;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -44,15 +45,24 @@ final class LeaderStallWatchdog {
             RaftLog log = member.getRaftLog();
             boolean waitsForLeader = log.getFlushIndex() > applied
                     ? log.getLastCommittedIndex() > applied
-                    : log.getNextIndex() - 1 > applied;
+                    : isQuorumAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
             String reason = afterSecond(member.getInfo().isLeaderReady(), applied, waitsForLeader);
             if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
-                LOG.warn("this server {}, so it steps down", reason);
+                LOG.warn(
+                        "the leader {} of term {} {}, so it steps down",
+                        ClusterMember.name(member.getId()),
+                        term,
+                        reason);
                 // Only a leader that is ready can name its successor.
                 RaftLeadershipTransfer.stepDown(member);
             }
             checkLater(running, term);
         });
+    }
+
+    /** Whether the followers could commit an entry that the leader's disk lacks. An election does not help if their disks stall too. */
+    static boolean isQuorumAhead(Collection<Long> matchIndexes, long flushIndex) {
+        return 2 * matchIndexes.stream().filter(each -> each > flushIndex).count() > matchIndexes.size() + 1;
     }
 
     /**

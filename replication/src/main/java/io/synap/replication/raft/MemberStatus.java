@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param appliedIndex a directory with all operations up to the sequences contains everything up to this index; null if
  *     nothing was committed yet
  * @param connections its open HTTP, WebSocket and Redis connections; empty if its version does not report them
- * @param isBelowDiskReserve whether its disk has no space for more history
+ * @param isBelowDiskReserve whether its disk has no space for more history or for its log, or cannot write history files
  */
 public record MemberStatus(
         ClientPorts clients,

@@ -202,7 +202,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         return RaftNode.folder(promotion.directory(), group.raft().getGroupId());
     }
 
-    private Optional<RaftServer.Division> division() {
+    Optional<RaftServer.Division> division() {
         try {
             RaftServer.Division division = server.getDivision(group.raft().getGroupId());
             // Ratis lists it before it has opened the log, and refuses this call until then.

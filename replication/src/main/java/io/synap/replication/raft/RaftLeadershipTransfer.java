@@ -1,7 +1,9 @@
 package io.synap.replication.raft;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -50,6 +52,10 @@ final class RaftLeadershipTransfer {
             request(member, successor, TRANSFER_MILLIS_MAX);
             return true;
         } catch (IOException failed) {
+            if (!member.getInfo().isLeader()) {
+                // A slow disk takes longer than the timeout to store the vote for the successor.
+                return true;
+            }
             LOG.warn(
                     "the leadership transfer to {} has failed: {}", ClusterMember.name(successor), failed.getMessage());
             return String.valueOf(failed.getMessage()).contains("TIMED_OUT") && hasWholeLog(member, successor);
@@ -57,17 +63,27 @@ final class RaftLeadershipTransfer {
     }
 
     private static boolean hasWholeLog(RaftServer.Division member, RaftPeerId follower) {
+        return matchIndexes(member).getOrDefault(ClusterMember.name(follower), -1L)
+                >= member.getRaftLog().getNextIndex() - 1;
+    }
+
+    /** The last entry on the disk of each other voter, by name; empty unless the member leads. */
+    static Map<String, Long> matchIndexes(RaftServer.Division member) {
         // Both are in the order of the log appenders.
-        long[] matchIndexes = member.getInfo().getFollowerMatchIndices();
-        int position = member.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .map(ServerRpcProto::getId)
-                .map(peer -> RaftPeerId.valueOf(peer.getId()))
-                .toList()
-                .indexOf(follower);
-        return matchIndexes != null
-                && position >= 0
-                && position < matchIndexes.length
-                && matchIndexes[position] >= member.getRaftLog().getNextIndex() - 1;
+        long[] indexes = member.getInfo().getFollowerMatchIndices();
+        if (indexes == null) {
+            return Map.of();
+        }
+        List<ServerRpcProto> followers =
+                member.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+        Map<String, Long> byName = new HashMap<>();
+        for (int i = 0; i < Math.min(indexes.length, followers.size()); i++) {
+            RaftPeerId follower = RaftPeerId.valueOf(followers.get(i).getId().getId());
+            if (member.getRaftConf().getPeer(follower) != null) {
+                byName.put(ClusterMember.name(follower), indexes[i]);
+            }
+        }
+        return byName;
     }
 
     static boolean leads(DivisionInfo now, long term) {

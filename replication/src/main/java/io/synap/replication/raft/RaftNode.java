@@ -4,6 +4,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
@@ -65,6 +66,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private final MembershipMonitor monitor;
     private final EarlyElection election;
     private final RaftTermGuard guard;
+    private final FlushLatencySampler sampler = new FlushLatencySampler();
     private @Nullable ClusterJoiner joiner;
 
     private RaftNode(
@@ -165,6 +167,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throw failed;
         }
         group.pool().open();
+        sampler.start(monitor::division);
+        election.yieldWhen(() -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
         election.start();
     }
 
@@ -394,6 +398,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         return election.lease().remainingNanos(term);
     }
 
+    /** How long entries take to reach the disks of this member and its followers. */
+    public MemberDiskLatencies diskLatencies() {
+        return sampler.latencies();
+    }
+
     /** This member's local view of the cluster. It does not block. */
     public ClusterStatus status() throws IOException {
         return ClusterStatus.of(List.of(server.getGroupInfo(
@@ -401,7 +410,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /**
-     * Transfers the leadership of a term to the first successor that takes it. Everything that this member has executed must be committed.
+     * Transfers the leadership of a term to the first successor that takes it. Everything that this member has executed must be committed,
+     * unless its log has stepped down.
      *
      * @return whether this member leads no more in that term
      */
@@ -460,6 +470,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             started.close();
         }
         election.close();
+        sampler.close();
         monitor.close();
         server.close();
         guard.onServerClosed();

@@ -104,6 +104,16 @@ final class EarlyElectionTest {
     }
 
     @Test
+    void memberWithABadDiskLetsAnotherOneWinTheTie() throws Exception {
+        first.election.yieldWhen(() -> true);
+
+        breakStream(last);
+        breakStream(first);
+
+        assertElected(last);
+    }
+
+    @Test
     void silenceElectsTheNewestLog() throws Exception {
         last.guarded.appendEntriesAsync(last.append(LEADER, 1, FIRST, ENTRY)).get();
 

@@ -2,6 +2,7 @@ package io.synap.replication.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,15 @@ final class LeaderStallWatchdogTest {
                 .filter(second -> check.apply(second) != null)
                 .findFirst()
                 .orElse(0);
+    }
+
+    @Test
+    void stallCountsOnlyIfAQuorumOfFollowersIsAhead() {
+        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(8L, 9L), 7)).isTrue();
+        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(7L, 9L), 7)).isFalse();
+        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(0L, 8L, 8L, 8L), 7))
+                .isTrue();
+        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(9L), 7)).isFalse();
     }
 
     @Test

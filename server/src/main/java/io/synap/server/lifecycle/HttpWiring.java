@@ -65,6 +65,7 @@ import io.synap.server.transport.sse.SseStreamMetrics;
 import io.synap.server.transport.websocket.WebSocketEndpoint;
 import io.synap.server.transport.websocket.WebSocketMetrics;
 import io.synap.server.transport.websocket.WebSocketSettings;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -83,8 +84,6 @@ import org.jspecify.annotations.Nullable;
  * Creates the settings of the HTTP server, and provides what its routes need from the rest of the server. Thread-safe.
  */
 final class HttpWiring implements ServerAdmin {
-    private static final String RUNBOOK =
-            "; start a majority of the members, or if it is lost, see docs/operations/lost-majority.md";
     private static final List<String> SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
 
     private final SynapConfig config;
@@ -102,6 +101,7 @@ final class HttpWiring implements ServerAdmin {
     private final ReplicationAdmin replication;
     private final @Nullable ClusterAdmin cluster;
     private final GridWiring grid;
+    private final @Nullable ClusterReadiness clusterReadiness;
 
     HttpWiring(
             SynapConfig config,
@@ -119,6 +119,7 @@ final class HttpWiring implements ServerAdmin {
         this.replication = replication;
         this.cluster =
                 group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
+        this.clusterReadiness = group == null ? null : new ClusterReadiness(storage, System::nanoTime);
         this.changes = changes;
         this.config = config;
         this.storage = storage;
@@ -265,19 +266,28 @@ final class HttpWiring implements ServerAdmin {
         return ManagementFactory.getRuntimeMXBean().getUptime();
     }
 
+    /** Observes the readiness of a cluster node until the event loops stop. */
+    void watchReadiness(Vertx vertx) {
+        ClusterReadiness watched = clusterReadiness;
+        if (watched != null) {
+            vertx.setPeriodic(ClusterReadiness.CHECK_MILLIS, _ -> watched.problem());
+        }
+    }
+
     @Override
     public Readiness readiness() {
         Throwable failure = storage.node().failure();
         if (failure != null) {
             return new Readiness(false, "the operation log has failed");
         }
-        if (storage.node().role() == ReplicationRole.LOADING) {
+        String problem = clusterReadiness == null ? null : clusterReadiness.problem();
+        // A leader has the role LOADING during a leadership transfer too, while its requests wait for the successor.
+        boolean mayTransfer = clusterReadiness != null && storage.replicatedLog() != null && problem == null;
+        if (storage.node().role() == ReplicationRole.LOADING && !mayTransfer) {
             return new Readiness(false, "loading");
         }
-        if (config.cluster().enabled()
-                && storage.node().role() == ReplicationRole.REPLICA
-                && storage.node().primary() == null) {
-            return new Readiness(false, "the cluster has no leader, or this member does not reach it" + RUNBOOK);
+        if (problem != null) {
+            return new Readiness(false, problem);
         }
         if (grid.isPending()) {
             return new Readiness(false, PendingGroupRule.REASON);
@@ -297,7 +307,7 @@ final class HttpWiring implements ServerAdmin {
         LeaderTracker cluster = storage.node().leadership();
         if (cluster != null && cluster.missesLeader()) {
             // Still ready: its requests wait for the next leader.
-            return new Readiness(true, "this member does not hear the leader" + RUNBOOK);
+            return new Readiness(true, "this member does not hear the leader" + ClusterReadiness.RUNBOOK);
         }
         LogCapacity room = persistence.log().capacity();
         if (room != LogCapacity.ENOUGH) {

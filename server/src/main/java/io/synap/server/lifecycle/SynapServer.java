@@ -272,6 +272,7 @@ public final class SynapServer {
         RaftGroupClient group = grid.group();
         HttpWiring wiring = new HttpWiring(
                 config, storage, operations, telemetry, commandMetrics, changes, pubSub, edge, copies, group, grid);
+        wiring.watchReadiness(vertx);
         services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
         logs.open(services, events, vertx, group != null);
         if (config.http().enabled()) {

@@ -83,18 +83,19 @@ class ClusterHistoryRepairTest {
 
     @Test
     @Tag("nightly")
-    void appendsAreRefusedWhileAFollowerIsBelowItsReserve() throws IOException {
+    void appendsAreRefusedWhileNoQuorumIsAboveItsReserve() throws IOException {
         try (InProcessCluster cluster = new InProcessCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String follower = cluster.followers().getFirst();
             new SealedRoom("room", leader).append(leader, 1);
 
-            store(cluster, follower).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
-            Eventually.untilAskingRarely(() -> String.valueOf(leader.call("XADD", "room", "*", "v", "v"))
-                    .contains("the disk of the member " + follower));
+            cluster.followers()
+                    .forEach(each -> store(cluster, each).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2)));
+            Eventually.untilAskingRarely(() ->
+                    String.valueOf(leader.call("XADD", "room", "*", "v", "v")).contains("the disk of the member "));
             assertThat(leader.call("SET", "key", "value")).isEqualTo("OK");
 
-            cluster.stop(follower);
+            store(cluster, follower).change(new RunStoreOptions(1 << 20, 0));
             Eventually.untilAskingRarely(() -> leader.call("XADD", "room", "*", "v", "v") instanceof String);
         }
     }

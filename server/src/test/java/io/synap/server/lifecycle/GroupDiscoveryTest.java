@@ -178,7 +178,8 @@ class GroupDiscoveryTest {
 
         Eventually.until(() ->
                 ShardGroupNameClient.isRegistered(founder.server().storage().node()));
-        assertThat(founder.ask("GET /health/ready").path("status").asText()).isEqualTo("ready");
+        Eventually.until(
+                () -> founder.ask("GET /health/ready").path("status").asText().equals("ready"));
         Eventually.until(() -> !Objects.requireNonNull(read("m1")).bootstraps());
         Eventually.untilAskingRarely(() ->
                 !first.ask("POST /api/v1/cluster/remove-group {\"group\":2}").has("code"));

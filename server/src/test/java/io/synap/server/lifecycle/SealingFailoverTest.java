@@ -61,7 +61,7 @@ class SealingFailoverTest {
         try (InProcessCluster cluster = new InProcessCluster(folder)) {
             String first = cluster.leader();
             Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));
-            fillDisk(cluster.node(first));
+            InProcessCluster.VOTERS.forEach(each -> fillDisk(cluster.node(each)));
             var _ = cluster.request(first, "PUT", "/streams/r", "{}").join();
             for (int i = 0; i < 4; i++) {
                 var _ = cluster.request(first, "POST", "/streams/r/events", "{'data':'" + LARGE + "'}")
@@ -73,7 +73,7 @@ class SealingFailoverTest {
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());
-            store(cluster.node(first)).change(RunStoreOptions.defaults());
+            InProcessCluster.VOTERS.forEach(each -> store(cluster.node(each)).change(RunStoreOptions.defaults()));
 
             for (String member : InProcessCluster.VOTERS) {
                 Eventually.until(() -> store(cluster.node(member)).stats().files() > 0);

@@ -214,7 +214,8 @@ class ClusterLeaderTest {
         members.start(
                 full,
                 List.of("unshare", "-rm", "sh", "-c", mount, members.data(full).toString()),
-                "persistence.segment_bytes=1mb");
+                "persistence.segment_bytes=1mb",
+                "persistence.history.disk_reserve_bytes=1mb");
         ServerProcess server = members.get(full);
         try {
             members.awaitVoters();
@@ -225,11 +226,12 @@ class ClusterLeaderTest {
             Path filler = Path.of("/proc/" + server.pid() + "/root" + members.data(full), "filler");
             assertThatThrownBy(() -> Files.write(filler, new byte[96 << 20])).isInstanceOf(IOException.class);
             String value = "x".repeat(20_000);
-            Eventually.until(() -> !"OK".equals(members.call(full, "SET", "a", value)));
+            Eventually.until(
+                    () -> !"OK".equals(members.call(full, "SET", "a", value)) || members.awaitLeader() != full);
 
             // A write that meets the transfer succeeds through the former leader.
             Eventually.until(() -> members.write("a", "2") != full);
-            assertThat(server.log()).contains("is full, so it transfers the leadership");
+            assertThat(server.log()).contains("transfers the leadership", "because its disk is");
         } finally {
             server.kill();
             members.wipe(full);

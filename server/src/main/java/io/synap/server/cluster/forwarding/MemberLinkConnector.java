@@ -101,7 +101,9 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             LOG.warn("the HTTP port of the leader accepts no member link, so this server serves no subscribers or"
                     + " logins");
         }
-        cutOff = unlinked || now - contactNanos > CUT_OFF_NANOS;
+        // With slow disks, entries keep arriving, but each is some seconds old.
+        cutOff = unlinked
+                || (now - contactNanos > CUT_OFF_NANOS && leadership.stalenessMillis() > LeaderTracker.WAIT_MILLIS_MAX);
     }
 
     private void update() {

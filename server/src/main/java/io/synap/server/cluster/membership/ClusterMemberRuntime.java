@@ -10,6 +10,7 @@ import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
+import io.synap.replication.raft.MemberDiskLatencies;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.raft.RaftNode;
@@ -47,6 +48,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Runs the Raft node, and applies its role changes to the data node. Thread-safe. */
 public final class ClusterMemberRuntime implements AutoCloseable {
@@ -77,7 +79,6 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     private static final long STOP_MILLIS_MAX = 5_000;
     private static final long SUCCESSOR_MILLIS_MAX = 2_000;
-    private static final long DISK_TRANSFER_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long MEMORY_TRANSFER_PAUSE_SECONDS = 3;
 
     private final Dependencies dependencies;
@@ -96,11 +97,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private final ShardGroupRpcServer groups;
     private final LongAdder leaderChanges = new LongAdder();
 
-    /**
-     * When this server last tried to transfer leadership because of its disk. Confined to the thread that checks the
-     * leader.
-     */
-    private long diskTransferNanos = System.nanoTime() - DISK_TRANSFER_PAUSE_NANOS;
+    // Confined to the thread that checks the leader.
+    private final DiskHandoverPolicy diskPolicy = new DiskHandoverPolicy(System::nanoTime);
+    private CompletableFuture<Void> diskTransfer = CompletableFuture.completedFuture(null);
 
     /**
      * The last attempt to transfer leadership for lack of memory, with the pause after it. Confined to the same thread.
@@ -154,9 +153,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 this::memberStatus);
         raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
         // The time of this member is the leader's once that has said where it is. It sends a check every second.
-        leadership.setLeaderContactCheck(() -> leadership.leader() != null
-                && node.time().now() - log.time() < LeaderTracker.AGE_MILLIS_MAX
-                && !divergenceDetector.hasDiverged());
+        leadership.setStalenessSource(() -> leadership.leader() == null || divergenceDetector.hasDiverged()
+                ? Long.MAX_VALUE
+                : node.time().now() - log.time());
         groups.startPolling();
         divergenceDetector.start();
         Thread.ofVirtual()
@@ -181,7 +180,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 leadership.missesLeader(status != null && status.leader().isEmpty());
                 if (status != null) {
                     status.members().forEach(this::noteReachable);
-                    transferIfDiskFull(status);
+                    transferIfDiskIsBad(status);
                     transferIfOutOfMemory();
                 }
             }
@@ -190,20 +189,25 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
     }
 
-    /** A leader without space refuses all writes, which the others could take. They can be full too, so it tries that rarely. */
-    private void transferIfDiskFull(ClusterStatus status) {
-        if (node.role() != ReplicationRole.PRIMARY
-                || log.capacity() == LogCapacity.ENOUGH
-                || status.successors().isEmpty()
-                || System.nanoTime() - diskTransferNanos < DISK_TRANSFER_PAUSE_NANOS) {
+    private void transferIfDiskIsBad(ClusterStatus status) {
+        if (node.role() != ReplicationRole.PRIMARY || status.successors().isEmpty() || !diskTransfer.isDone()) {
             return;
         }
-        diskTransferNanos = System.nanoTime();
-        LOG.warn("the disk of this server is full, so it transfers the leadership");
-        var _ = transferAsync(new Request(Reason.DRAIN)).exceptionally(failed -> {
-            LOG.warn("this server still leads: {}", failed.getMessage());
-            return null;
-        });
+        boolean isSlow = !diskLatencies().fasterQuorum().isEmpty();
+        Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, !runs.hasDiskSpace());
+        if (reason != null) {
+            diskTransfer = transferAsync(new Request(reason)).exceptionally(failed -> {
+                // All members of a cluster can stay below their reserve for a long time.
+                LOG.atLevel(reason == Reason.DISK_RESERVE ? Level.DEBUG : Level.WARN)
+                        .log(
+                                "{} still leads in term {}, although {}: {}",
+                                name(),
+                                status.term(),
+                                reason.description(),
+                                failed.getMessage());
+                return null;
+            });
+        }
     }
 
     private void transferIfOutOfMemory() {
@@ -256,6 +260,15 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         return leaderChanges.sum();
     }
 
+    /** Only for a member that has a {@link #status}. */
+    MemberDiskLatencies diskLatencies() {
+        return Objects.requireNonNull(raftNode).diskLatencies();
+    }
+
+    long transfers(Reason reason) {
+        return transfer.count(reason);
+    }
+
     long earlyElections() {
         RaftNode open = raftNode;
         return open == null ? 0 : open.earlyElections();
@@ -281,7 +294,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 log.sequences(),
                 dependencies.capabilities().get(),
                 OptionalLong.of(dependencies.connections().getAsLong()),
-                node.history().isBelowReserve());
+                !runs.hasDiskSpace() || log.capacity() != LogCapacity.ENOUGH);
     }
 
     @Override

@@ -45,6 +45,24 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         });
     }
 
+    private void collectHandovers(MetricFamilies families) {
+        families.gauge(
+                "cluster_flush_latency_seconds",
+                "How long a Raft entry waits for the disk of this member, in steps of 0.1 seconds.",
+                points -> points.add(membership.diskLatencies().ownMillis() / 1000.0));
+        families.counter(
+                "cluster_leadership_transfers_total",
+                "How often this member has transferred its leadership.",
+                points -> {
+                    for (LeadershipTransfer.Reason reason : LeadershipTransfer.Reason.values()) {
+                        points.add(
+                                membership.transfers(reason),
+                                "reason",
+                                reason.name().toLowerCase(Locale.ROOT));
+                    }
+                });
+    }
+
     @Override
     public void collect(MetricFamilies families) {
         ClusterStatus status = membership.status();
@@ -54,6 +72,7 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         if (status == null) {
             return;
         }
+        collectHandovers(families);
         families.gauge(
                 "cluster_term",
                 "Number of the last election, as far as this member knows.",

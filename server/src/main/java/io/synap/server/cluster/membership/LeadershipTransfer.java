@@ -3,6 +3,8 @@ package io.synap.server.cluster.membership;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
+import io.synap.replication.raft.MemberDiskLatencies;
+import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftNode;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
@@ -15,25 +17,46 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Transfers the leadership to another voter, without a reload. Confined to the thread that changes the role. Clients
  * wait for some milliseconds. Without member links they have to connect again.
+ *
+ * <p>A leader whose own disk prevents the commit of its last operations transfers the leadership without that commit, and reloads.
  */
 final class LeadershipTransfer {
-    /** Why the leadership is transferred, which decides how much memory the successor needs. */
+    /** Why the leadership is transferred, which decides what the successor needs. */
     enum Reason {
         /** The successor must hold the data, or have about the limit of this member, as in a full cache. */
-        DRAIN,
+        DRAIN("it is drained"),
         /** As {@link #DRAIN} if there is such a voter. Otherwise any will do, because one would be elected anyway. */
-        SHUTDOWN,
+        SHUTDOWN("it shuts down"),
         /** The successor must hold the data, or have a higher limit, so that small members do not take turns. */
-        OUT_OF_MEMORY
+        OUT_OF_MEMORY("the data exceeds its memory.max"),
+        /** As {@link #DRAIN}, and the successor must have a much faster disk. */
+        SLOW_DISK("its disk is much slower than those of its followers"),
+        /** As {@link #DRAIN}, and the successor must have a fast disk with space above its reserve. */
+        DISK_RESERVE("its disk is below the reserve, or cannot write history files"),
+        /** As {@link #DRAIN}. A successor that is below its reserve can still have space for its log. */
+        DISK_FULL("its disk is full");
+
+        private final String description;
+
+        Reason(String description) {
+            this.description = description;
+        }
+
+        String description() {
+            return description;
+        }
     }
 
     /**
@@ -61,6 +84,10 @@ final class LeadershipTransfer {
     private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long COMMIT_MILLIS_MAX = 1_000;
+
+    /** Enough for a few slow flushes, and less than clients wait for a leader. */
+    private static final long SLOW_COMMIT_MILLIS_MAX = 6_000;
+
     private static final long NOTICE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** A smaller lag is only that of the entries in flight. */
@@ -69,6 +96,7 @@ final class LeadershipTransfer {
     private final DataNode node;
     private final ReplicatedLog log;
     private final MemberCapabilitiesCache capabilitiesCache;
+    private final Map<Reason, Long> counts = new ConcurrentHashMap<>();
 
     LeadershipTransfer(DataNode node, ReplicatedLog log, MemberCapabilitiesCache capabilitiesCache) {
         this.node = node;
@@ -76,22 +104,49 @@ final class LeadershipTransfer {
         this.capabilitiesCache = capabilitiesCache;
     }
 
+    /** The transfers for a reason that needed no reload. Any thread can call this. */
+    long count(Reason reason) {
+        return counts.getOrDefault(reason, 0L);
+    }
+
     /** @throws IOException if this member still leads; the message has the reason */
     void run(RaftNode raftNode, Request request) throws IOException, InterruptedException {
         ClusterStatus status = raftNode.status();
-        List<String> successors = successors(status, request);
+        MemberDiskLatencies disks = raftNode.diskLatencies();
+        List<String> successors = successors(status, request, disks);
         stopWrites(request);
         // The successor must not fence the requests that this member still has in flight to other shard groups.
         MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
         sessions.leadsIn(SessionHeartbeat.NOT_LEADING);
         long begin = System.nanoTime();
+        LOG.atLevel(request.reason() == Reason.DRAIN || request.reason() == Reason.SHUTDOWN ? Level.INFO : Level.WARN)
+                .log(
+                        "{} transfers the leadership of term {} to {}, because {}; its flush latency is {} ms",
+                        status.leader(),
+                        status.term(),
+                        String.join(" or ", successors),
+                        request.reason().description(),
+                        disks.ownMillis());
         awaitDependents(begin + NOTICE_NANOS_MAX);
-        boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
+        // The commit needs the flush that is running and at least one more.
+        boolean hurries = request.reason() == Reason.SHUTDOWN || 2 * disks.ownMillis() > SLOW_COMMIT_MILLIS_MAX;
+        boolean committed = log.prepareTransfer(hurries ? COMMIT_MILLIS_MAX : SLOW_COMMIT_MILLIS_MAX);
+        // The LeaderStallWatchdog can have ended the leadership during the wait.
+        boolean leads = committed || raftNode.status().leader().equals(status.leader());
+        boolean waitsForOwnDisk = !committed && !disks.fasterQuorum().isEmpty();
+        if (request.reason() != Reason.SHUTDOWN && (!leads || waitsForOwnDisk)) {
+            // This ends the read lease, for which the successor of a transfer does not wait.
+            log.stepDown(new IOException("its last entries were not committed in time"));
+            // If no successor takes over, the reload ends the leadership.
+            var _ = raftNode.transferLeadership(status.term(), successors);
+            return;
+        }
         if (committed) {
             if (!LeaderForwardingPolicy.servesOwnClients(node)) {
                 var _ = node.clients().disconnect(client -> client.id() != request.client());
             }
             if (raftNode.transferLeadership(status.term(), successors)) {
+                counts.merge(request.reason(), 1L, Long::sum);
                 log.becomeFollower();
                 node.become(ReplicationRole.REPLICA);
                 LOG.info(
@@ -129,9 +184,12 @@ final class LeadershipTransfer {
         }
     }
 
-    private List<String> successors(ClusterStatus status, Request request) throws IOException {
+    private List<String> successors(ClusterStatus status, Request request, MemberDiskLatencies disks)
+            throws IOException {
         List<String> candidates = request.reason() == Reason.DRAIN ? inRotation(status) : status.successors();
         List<String> voters = candidates.stream()
+                .filter(name -> request.reason() != Reason.SLOW_DISK
+                        || disks.fasterQuorum().contains(name))
                 .filter(name -> request.successor().isEmpty() || name.equals(request.successor()))
                 .toList();
         if (voters.isEmpty()) {
@@ -140,18 +198,21 @@ final class LeadershipTransfer {
                             ? "no other member can lead now; './synap cluster status' shows them"
                             : request.successor() + " does not answer the leader");
         }
-        Map<String, MemberCapabilities> responses = capabilitiesCache.fetch(voters);
+        Map<String, MemberStatus> responses = capabilitiesCache.fetch(voters);
         List<String> suitable = new ArrayList<>();
         List<String> objections = new ArrayList<>();
         for (String name : voters) {
-            MemberCapabilities capabilities = responses.get(name);
-            if (capabilities == null) {
+            MemberStatus response = responses.get(name);
+            if (response == null) {
                 objections.add(name + " does not answer");
-            } else if (hasMemory(capabilities.memoryBytesMax(), request.reason())) {
+            } else if (request.reason() == Reason.DISK_RESERVE
+                    && (response.isBelowDiskReserve() || !disks.isFast(name))) {
+                objections.add(name + " is not known to have a fast disk with space");
+            } else if (hasMemory(response.capabilities().memoryBytesMax(), request.reason())) {
                 suitable.add(name);
             } else {
-                objections.add(name + " has a memory.max of " + (capabilities.memoryBytesMax() >> 20)
-                        + MemberCapabilities.MEGABYTES);
+                objections.add(name + " has a memory.max of "
+                        + (response.capabilities().memoryBytesMax() >> 20) + MemberCapabilities.MEGABYTES);
             }
         }
         if (suitable.isEmpty() && request.reason() != Reason.SHUTDOWN) {
@@ -159,7 +220,19 @@ final class LeadershipTransfer {
                     + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
                     + String.join(", ", objections));
         }
-        return suitable.isEmpty() ? voters : suitable;
+        // A slow disk delays all requests, and one below its reserve refuses only some.
+        List<String> fast = preferring(suitable, name -> !disks.isSlow(name));
+        return suitable.isEmpty()
+                ? voters
+                : preferring(
+                        fast,
+                        name -> !Objects.requireNonNull(responses.get(name)).isBelowDiskReserve());
+    }
+
+    /** The voters that meet a condition, or all if none does. */
+    private static List<String> preferring(List<String> voters, Predicate<String> condition) {
+        List<String> preferred = voters.stream().filter(condition).toList();
+        return preferred.isEmpty() ? voters : preferred;
     }
 
     /**

@@ -5,7 +5,6 @@ import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,11 +44,10 @@ final class MemberCapabilitiesCache {
         return response;
     }
 
-    /** Asks members in parallel, and returns the capabilities of those that respond. */
-    Map<String, MemberCapabilities> fetch(List<String> names) {
-        Map<String, MemberCapabilities> responses = new HashMap<>();
-        fetchStatuses(group, names).forEach((name, status) -> responses.put(name, status.capabilities()));
-        known.putAll(responses);
+    /** Asks members in parallel, and returns the status of those that respond. */
+    Map<String, MemberStatus> fetch(List<String> names) {
+        Map<String, MemberStatus> responses = fetchStatuses(group, names);
+        responses.forEach((name, status) -> known.put(name, status.capabilities()));
         return responses;
     }
 

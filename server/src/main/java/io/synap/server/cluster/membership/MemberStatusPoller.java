@@ -103,10 +103,13 @@ final class MemberStatusPoller implements AutoCloseable {
     private Map<String, LeaderTracker.Server> running(List<ClusterMember> others) {
         Map<String, LeaderTracker.Server> running = new HashMap<>();
         String full = "";
+        // NodeHistory checks the disk of this member.
+        int withSpace = 1;
         for (ClusterMember each : others) {
             try {
                 MemberStatus response = capabilitiesCache.fetchStatus(each.name());
                 full = response.isBelowDiskReserve() ? each.name() : full;
+                withSpace += response.isBelowDiskReserve() ? 0 : 1;
                 running.put(
                         each.name(),
                         new LeaderTracker.Server(each.name(), each.host(), response.clients(), response.token()));
@@ -114,7 +117,7 @@ final class MemberStatusPoller implements AutoCloseable {
                 LOG.debug("{} does not answer", each.name(), awayOrRemoved);
             }
         }
-        node.history().setFullMember(full);
+        node.history().setFullMember(2 * withSpace > others.size() + 1 ? "" : full);
         return running;
     }
 

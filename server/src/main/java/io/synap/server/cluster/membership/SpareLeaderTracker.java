@@ -78,7 +78,7 @@ final class SpareLeaderTracker implements Closeable {
     }
 
     void start() {
-        leadership.setLeaderContactCheck(() -> System.nanoTime() - freshNanos < AGE_NANOS_MAX);
+        leadership.setStalenessSource(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - freshNanos));
         poller.start();
     }
 

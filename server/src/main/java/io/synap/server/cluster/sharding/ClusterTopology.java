@@ -29,6 +29,12 @@ public record ClusterTopology(
         return record.isEmpty() ? SINGLE_GROUP : parse(record);
     }
 
+    /** Whether a record lacks the group that keeps it, because that group was removed or is still being added. */
+    public static boolean omitsOwnGroup(String record) {
+        ClusterTopology topology = of(record);
+        return !record.isEmpty() && !topology.members.containsKey(topology.self);
+    }
+
     /** The numbers of the other groups. */
     List<Integer> others() {
         return members.keySet().stream().filter(each -> each != self).toList();

@@ -53,7 +53,7 @@ public final class NodeHistory {
     /** Bit i is set if shard i may have events to seal. */
     private final AtomicLong sealableShards = new AtomicLong();
 
-    /** A member of the cluster whose disk is below its reserve; empty if there is none. */
+    /** See {@link #setFullMember}. */
     private volatile String fullMember = "";
 
     private volatile Predicate<RunId> isLost = _ -> false;
@@ -96,13 +96,7 @@ public final class NodeHistory {
         return Objects.requireNonNull(store).isMissing(run) && isLost.test(run);
     }
 
-    /** Whether the disk of this server is below its reserve. */
-    public boolean isBelowReserve() {
-        FileRunStore files = store;
-        return files != null && files.spareDiskBytes() <= 0;
-    }
-
-    /** Each member writes every run, so history stops growing while one is below its reserve. Empty if none is. */
+    /** History stops growing while no quorum has disk space. This names a member that has none, and is empty otherwise. */
     public void setFullMember(String name) {
         fullMember = name;
     }

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the cluster's leader, and the addresses and tokens for request forwarding. Thread-safe. */
@@ -62,7 +62,7 @@ public final class LeaderTracker {
     private volatile String leading = "";
     private volatile boolean missed;
     private volatile @Nullable String resigned;
-    private volatile BooleanSupplier leaderContact = () -> false;
+    private volatile LongSupplier stalenessMillis = () -> Long.MAX_VALUE;
 
     /** @param self the name of this node */
     public LeaderTracker(String self, SecureRandom random) {
@@ -115,14 +115,19 @@ public final class LeaderTracker {
         return missed;
     }
 
-    /** Sets how to find out whether this node has contact with a leader. */
-    public void setLeaderContactCheck(BooleanSupplier check) {
-        leaderContact = check;
+    /** Sets the source of {@link #stalenessMillis}. */
+    public void setStalenessSource(LongSupplier millis) {
+        stalenessMillis = millis;
+    }
+
+    /** How long ago the data of this node is known to have been the leader's; {@link Long#MAX_VALUE} if that is not known. */
+    public long stalenessMillis() {
+        return stalenessMillis.getAsLong();
     }
 
     /** Whether this node has contact with a leader, so that its own data is at most some seconds old. */
     public boolean hasLeaderContact() {
-        return leaderContact.getAsBoolean();
+        return stalenessMillis() < AGE_MILLIS_MAX;
     }
 
     /** Sets the name of the leader; null if nobody leads, or if it is not known. */

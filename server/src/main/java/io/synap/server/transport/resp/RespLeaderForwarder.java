@@ -152,8 +152,12 @@ public final class RespLeaderForwarder {
         }
         String expected = OK.repeat(commands.size());
         Buffer answer = Buffer.buffer();
-        long timer = vertx.setTimer(LeaderRouter.CONNECT_MILLIS_MAX, late -> socket.close());
+        // The replies wait for the leader's read barrier, which takes seconds if the disks are slow.
+        Runnable abandon = socket::close;
+        route.add(abandon, leader, ticket);
+        long timer = vertx.setTimer(LeaderTracker.WAIT_MILLIS_MAX, late -> abandon.run());
         socket.closeHandler(closed -> {
+            route.remove(abandon);
             vertx.cancelTimer(timer);
             again.run();
         });
@@ -164,7 +168,9 @@ public final class RespLeaderForwarder {
                 socket.pause();
                 socket.closeHandler(null);
                 vertx.cancelTimer(timer);
-                if (connection.isClosing()) {
+                if (!route.remove(abandon)) {
+                    again.run();
+                } else if (connection.isClosing()) {
                     var _ = socket.close();
                 } else if (framed) {
                     startUpstream(connection, leader, ticket, socket);

@@ -1,0 +1,61 @@
+package io.synap.replication.raft;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The flush latency of this member and, while it leads, of the other voters (decision 104). Thread-safe. A follower's latency is the time
+ * until the leader has its acknowledgement, so it includes the network and the leader's own lack of CPU.
+ */
+public final class MemberDiskLatencies {
+    // Guarded by this.
+    private final FlushLatency own = new FlushLatency();
+    private final Map<String, FlushLatency> followers = new TreeMap<>();
+
+    /**
+     * See {@link FlushLatency#tick}.
+     *
+     * @param matchIndexes those of the other voters; empty unless this member leads
+     */
+    synchronized void tick(long lastIndex, long flushIndex, Map<String, Long> matchIndexes) {
+        own.tick(lastIndex, flushIndex);
+        followers.keySet().retainAll(matchIndexes.keySet());
+        matchIndexes.forEach((name, index) ->
+                followers.computeIfAbsent(name, _ -> new FlushLatency()).tick(lastIndex, index));
+    }
+
+    /** The current latency of this member's disk. */
+    public synchronized long ownMillis() {
+        return own.millis();
+    }
+
+    /** Whether the disk of this member has been slow for some seconds. */
+    synchronized boolean isOwnDiskSlow() {
+        return own.isSlow();
+    }
+
+    /** Whether a follower has acknowledged entries slowly for some seconds. */
+    public synchronized boolean isSlow(String follower) {
+        FlushLatency latency = followers.get(follower);
+        return latency != null && latency.isSlow();
+    }
+
+    /** Whether a follower has acknowledged entries quickly for some seconds. None is slow or fast at the start of a term. */
+    public synchronized boolean isFast(String follower) {
+        FlushLatency latency = followers.get(follower);
+        return latency != null && latency.isFast();
+    }
+
+    /**
+     * The followers that are several times faster than this leader's slow disk. The list is empty unless they are a quorum, because
+     * the commits of a successor would otherwise wait for a slow disk too.
+     */
+    public synchronized List<String> fasterQuorum() {
+        List<String> faster = followers.entrySet().stream()
+                .filter(each -> each.getValue().isMuchFasterThan(own))
+                .map(Map.Entry::getKey)
+                .toList();
+        return 2 * faster.size() > followers.size() + 1 ? faster : List.of();
+    }
+}

@@ -1,0 +1,63 @@
+package io.synap.server.lifecycle;
+
+import io.synap.replication.log.ReplicatedLog;
+import io.synap.server.cluster.sharding.ClusterTopology;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether a member or a spare can serve clients (decision 104). Thread-safe; it waits for neither a disk nor a quorum. */
+final class ClusterReadiness {
+    /** The grace periods need {@link #problem} to be called at this interval, also if nobody probes. */
+    static final long CHECK_MILLIS = 1_000;
+
+    static final String RUNBOOK =
+            "; start a majority of the members, or if it is lost, see docs/operations/lost-majority.md";
+
+    private final DataNode node;
+    private final LeaderTracker leadership;
+    private final @Nullable ReplicatedLog log;
+    private final LongSupplier clock;
+    private final ReadinessGracePeriod leader;
+    private final ReadinessGracePeriod shards;
+
+    /** @param clock on the scale of {@link System#nanoTime} */
+    ClusterReadiness(NodeStorage storage, LongSupplier clock) {
+        this.node = storage.node();
+        this.leadership = Objects.requireNonNull(node.leadership());
+        this.log = storage.replicatedLog();
+        this.clock = clock;
+        this.leader = new ReadinessGracePeriod(clock);
+        this.shards = new ReadinessGracePeriod(clock);
+    }
+
+    /** Why this node is not ready; null if it is. */
+    @Nullable
+    String problem() {
+        ShardGroupTopology groups = node.groups();
+        boolean hasShards =
+                groups.served() != 0 || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
+        boolean hadShards = shards.observe(hasShards);
+        boolean hadLeader = leader.observe(!node.isBehindLeader() || leadership.otherLeader() != null);
+        if (leadership.links().isReloading()) {
+            return "loading";
+        }
+        if (!hadLeader) {
+            return "the cluster has no leader, or this member does not reach it" + RUNBOOK;
+        }
+        if (leadership.links().isCutOff()) {
+            return "this member has no link to the leader, or its data is not the leader's; check its network, its"
+                    + " disk and its log";
+        }
+        if (log != null && log.commitWaitNanos(clock.getAsLong()) >= ReadinessGracePeriod.NANOS) {
+            return "this leader cannot commit; check the disks of the members";
+        }
+        if (!hasShards && ClusterTopology.omitsOwnGroup(groups.list())) {
+            return "group " + groups.self() + " does not belong to the cluster; if it was removed, stop this node";
+        }
+        return hadShards ? null : "group " + groups.self() + " serves no shard, and no other group answers it";
+    }
+}
