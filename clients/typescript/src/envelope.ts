@@ -1,5 +1,5 @@
 import { SynapError, invalid, messageOf } from './errors.js';
-import { endOfString, losslessJson, stringifyJson, utf8 } from './json.js';
+import { endOfString, stringifyJson, utf8 } from './json.js';
 import type { CallOptions, Settings } from './options.js';
 
 export interface CommandOptions extends CallOptions {
@@ -33,9 +33,7 @@ export function envelopeOf(settings: Settings, command: string, payload: object,
   const { durability, replicas, replicasTimeoutMs: replicas_timeout_ms, traceparent } = options;
   let text: string;
   try {
-    const fields = { command, payload, durability, replicas, replicas_timeout_ms, traceparent };
-    // One attribute must not cause the loss of a batch of log lines.
-    text = command === 'logs.ingest' ? stringifyJson(fields) : losslessJson(fields, settings.exactValues);
+    text = stringifyJson({ command, payload, durability, replicas, replicas_timeout_ms, traceparent });
   } catch (error) {
     throw invalid(`the arguments are not JSON: ${messageOf(error)}`, error);
   }

@@ -1,7 +1,7 @@
 import type { SynapCore } from './client.js';
 import type { CommandOptions } from './envelope.js';
 import { SynapError, invalid, messageOf } from './errors.js';
-import { decodeJson, fromBase64, isBytes, losslessJson, toBase64, utf8 } from './json.js';
+import { decodeJson, fromBase64, isBytes, stringifyJson, toBase64, utf8 } from './json.js';
 import type { Message } from './link.js';
 import { withSource } from './sources.js';
 import type { Handler } from './subscription.js';
@@ -32,11 +32,11 @@ export function valueOf(name: string, fields: Fields): unknown {
   return typeof encoded === 'string' ? fromBase64(encoded) : fields[name];
 }
 
-export function jsonText(value: unknown, exact?: boolean): string {
+export function jsonText(value: unknown, encode: (value: unknown) => string = stringifyJson): string {
   if (value === undefined) throw invalid('undefined is not a JSON value');
   if (value instanceof ArrayBuffer || value instanceof Blob) throw invalid('bytes must be a Uint8Array');
   try {
-    return losslessJson(value, exact);
+    return encode(value);
   } catch (error) {
     throw invalid(`the value is not JSON: ${messageOf(error)}`, error);
   }

@@ -181,7 +181,7 @@ async function contentOf(
   const json = body !== undefined && !isRaw(body);
   if (json) all['content-type'] = 'application/json';
   for (const [name, value] of Object.entries(headers ?? {})) all[name.toLowerCase()] = value;
-  return { headers: all, body: json ? jsonText(body, settings.exactValues) : (body as RequestInit['body']) };
+  return { headers: all, body: json ? jsonText(body) : (body as RequestInit['body']) };
 }
 
 async function problemOf(response: Response, writes: boolean): Promise<SynapError> {

@@ -48,28 +48,28 @@ function rawLiteral(value: unknown): string | undefined {
   return typeof value === 'bigint' ? String(value) : value instanceof RawJson ? value.text : undefined;
 }
 
-/** As `stringifyJson`, but it throws if a part of the value would lose its content. `exact` is that of `decodeJson`. */
-export function losslessJson(value: unknown, exact: boolean | undefined): string {
+/** As `stringifyJson`, but it throws if a part of the value would lose its content. */
+export function losslessJson(value: unknown): string {
   return encodeJson(value, (each, name, holder) => {
     // `toJSON` has replaced an invalid date with null.
     const isInvalidDate = each === null && tagOf((holder as Record<string, unknown>)[name]) === 'Date';
-    const loss = isInvalidDate ? 'an invalid Date' : lossOf(each, exact);
+    const loss = isInvalidDate ? 'an invalid Date' : lossOf(each);
     if (loss) throw new TypeError(`${name ? `"${name}"` : 'it'} is ${loss}`);
     return rawLiteral(each);
   });
 }
 
-function lossOf(value: unknown, exact: boolean | undefined): string | undefined {
+function lossOf(value: unknown): string | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
   if (typeof value === 'bigint') {
-    const rounded = !exact && isReadAsNumber(String(value)) && BigInt(Number(value)) !== value;
+    const rounded = isReadAsNumber(String(value)) && BigInt(Number(value)) !== value;
     return rounded ? 'a bigint that would be read as a rounded number; set exactValues' : undefined;
   }
   if (typeof value !== 'object' || value === null) return undefined;
   const tag = tagOf(value);
   if (/^(Object|String|Number|Boolean)$|Array$/.test(tag)) return undefined;
   // JSON has only the enumerable properties, which lack the entries of a Map and the message of an Error.
-  return tag === 'Error' || Object.keys(value).length === 0 ? `of the type ${tag}; convert it first` : undefined;
+  return Object.keys(value).length === 0 ? `of the type ${tag}; convert it first` : undefined;
 }
 
 /** Like `JSON.stringify`, but a value for which `literalOf` returns a text is written as that text. */

@@ -1,7 +1,7 @@
 import { checkParserLimits } from './envelope.js';
 import { SynapError, invalid, messageOf } from './errors.js';
 import { type Fields, asBytes, asText, field, jsonText } from './fields.js';
-import { RawJson, encodeJson, isBytes, tagOf, utf8 } from './json.js';
+import { RawJson, encodeJson, isBytes, losslessJson, tagOf, utf8 } from './json.js';
 import { memberOf, sourceOf } from './sources.js';
 
 /** The option `exactValues` of a client. */
@@ -14,7 +14,7 @@ const BARE_NUMBER_CHARS_MAX = 15;
 
 /** The JSON text that is read as an equal value; throws if there is none. Without `exactValues`, it may be converted. */
 export function exactJson(value: unknown, { exactValues }: ValueRules): string {
-  if (!exactValues) return jsonText(value);
+  if (!exactValues) return jsonText(value, losslessJson);
   try {
     return encodeJson(value, literalOf);
   } catch (error) {
@@ -49,15 +49,14 @@ export function stored(value: unknown, rules: ValueRules): string | Uint8Array {
 
 /** An argument that the server stores as JSON. */
 export function embedded(value: unknown, rules: ValueRules): unknown {
-  return value === undefined || !rules.exactValues ? value : new RawJson(exactJson(value, rules));
+  return value === undefined ? value : new RawJson(exactJson(value, rules));
 }
 
 /** The field for the data of an event, or the payload of a channel. */
 export function contentField(name: string, value: unknown, rules: ValueRules): Fields {
-  if (!rules.exactValues || value === undefined || typeof value === 'string' || isBytes(value)) {
-    return field(name, value);
-  }
+  if (value === undefined || typeof value === 'string' || isBytes(value)) return field(name, value);
   const text = exactJson(value, rules);
+  if (!rules.exactValues) return { [name]: new RawJson(text) };
   if (/^[-\d]/.test(text) && text.length > BARE_NUMBER_CHARS_MAX) {
     throw invalid(`the number ${text.slice(0, 40)} would arrive as a string; put it into an object`);
   }

@@ -79,6 +79,25 @@ describe.each(Object.entries(ROUTES))('through a %s', (route, echo) => {
   });
 });
 
+test.each([false, true])('Infinity in a retention means no limit; exactValues: %s', async (exactValues) => {
+  const [synap, retention] = [client({ exactValues }), { count: Infinity }];
+  await synap.rooms.create(name(), { retention });
+  const room = await synap.http('PUT', `/api/v1/streams/${name()}`, { body: { retention } });
+  expect(room).toMatchObject({ retention: { count: null } });
+});
+
+test('an error keeps its enumerable properties', async () => {
+  const error = Object.assign(new Error(), { code: 'declined' });
+  expect(await ROUTES.key!(plainClient(), { error }, name())).toEqual({ error: { code: 'declined' } });
+});
+
+test.each(['websocket', 'http'] as const)('no log line fails its batch over %s', async (transport) => {
+  const [synap, project] = [client({ transport }), name()];
+  await synap.command('logs.create_project', { name: project });
+  const lines = ['cut \ud83d', { message: 'cut \ud83d', ratio: NaN, seen: new Set(), cause: new Error('a') }, 'whole'];
+  expect(await synap.logs.send(project, lines)).toMatchObject({ accepted: 3 });
+});
+
 test('the error names the property and its type', async () => {
   const { message } = await failure(client().kv.setJson(name(), { order: { paidAt: new Date() } }));
   expect(message).toContain('"paidAt" is of the type Date');

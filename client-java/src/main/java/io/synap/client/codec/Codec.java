@@ -1,8 +1,7 @@
 package io.synap.client.codec;
 
 import io.synap.client.wire.Utf8Text;
-import io.synap.protocol.text.StrictUtf8;
-import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Converts values to bytes and back. Implementations must be thread-safe. An exception from {@code encode} is thrown to
@@ -29,7 +28,7 @@ public interface Codec<T> {
         };
     }
 
-    /** Text in UTF-8. It refuses unpaired surrogates with INVALID_ARGUMENT, and bytes that are not UTF-8 with CODEC_FAILED. */
+    /** Text in UTF-8. It refuses unpaired surrogates with INVALID_ARGUMENT. */
     static Codec<String> text() {
         return new Codec<>() {
             @Override
@@ -39,11 +38,7 @@ public interface Codec<T> {
 
             @Override
             public String decode(byte[] bytes) {
-                try {
-                    return StrictUtf8.decode(bytes, 0, bytes.length);
-                } catch (CharacterCodingException binary) {
-                    throw new IllegalArgumentException("it is not UTF-8 text; read it with Codec.bytes()", binary);
-                }
+                return new String(bytes, StandardCharsets.UTF_8);
             }
         };
     }

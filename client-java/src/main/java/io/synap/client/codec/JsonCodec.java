@@ -2,10 +2,8 @@ package io.synap.client.codec;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,7 +11,6 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
-import java.math.BigDecimal;
 
 /**
  * Values as JSON documents. It requires Jackson (jackson-databind) on the class path. Immutable and thread-safe.
@@ -100,8 +97,8 @@ public final class JsonCodec<T> implements Codec<T> {
 
     @Override
     public T decode(byte[] bytes) {
-        try (JsonParser parser = new ExactDecimalParser(reader.createParser(bytes))) {
-            T value = reader.readValue(parser);
+        try {
+            T value = reader.readValue(bytes);
             if (value == null) {
                 throw new IllegalArgumentException("JSON null cannot be read as " + type.toCanonical());
             }
@@ -111,30 +108,6 @@ public final class JsonCodec<T> implements Codec<T> {
                     "the JSON cannot be read as " + type.toCanonical() + ": " + wrong.getOriginalMessage(), wrong);
         } catch (IOException impossible) {
             throw new IllegalStateException(impossible);
-        }
-    }
-
-    /** Reads a decimal that no double can hold as a {@code BigDecimal}, where the type is {@code Object} or {@code JsonNode}. */
-    private static final class ExactDecimalParser extends JsonParserDelegate {
-        /** A program that writes a double needs at most this many significant digits. */
-        private static final int DOUBLE_DIGITS_MAX = 17;
-
-        ExactDecimalParser(JsonParser parser) {
-            super(parser);
-        }
-
-        @Override
-        public NumberTypeFP getNumberTypeFP() throws IOException {
-            if (hasToken(JsonToken.VALUE_NUMBER_FLOAT) && !isNaN()) {
-                BigDecimal exact = new BigDecimal(getText()).stripTrailingZeros();
-                double rounded = exact.doubleValue();
-                if (exact.precision() > DOUBLE_DIGITS_MAX
-                        || Double.isInfinite(rounded)
-                        || (rounded == 0 && exact.signum() != 0)) {
-                    return NumberTypeFP.BIG_DECIMAL;
-                }
-            }
-            return super.getNumberTypeFP();
         }
     }
 

@@ -31,21 +31,15 @@ final class JsonCodecTest {
     }
 
     @Test
-    void decimalsOfAnUndeclaredTypeAreNotRounded() {
-        JsonCodec<Object> any = JsonCodec.of(Object.class);
-        List<Object> numbers = List.of(
-                0.1 + 0.2,
-                -0.0,
-                new BigDecimal("20.000000000000000001"),
-                new BigDecimal("1E+400"),
-                new BigDecimal("1E-400"));
-        assertThat(any.decode(any.encode(numbers))).isEqualTo(numbers);
+    void theTypeOfADecimalDoesNotDependOnItsDigits() {
+        byte[] json = utf8("20.000000000000000001");
+        assertThat(JsonCodec.of(Object.class).decode(json)).isEqualTo(20.0);
+        assertThat(JsonCodec.of(BigDecimal.class).decode(json)).isEqualTo("20.000000000000000001");
     }
 
     @Test
-    void theTextCodecDoesNotReplaceBytes() {
-        assertThat(Codec.text().decode(utf8("\ufffd"))).isEqualTo("\ufffd");
-        assertThatThrownBy(() -> Codec.text().decode(new byte[] {-1})).hasMessageContaining("Codec.bytes()");
+    void theTextCodecDecodesAnyBytes() {
+        assertThat(Codec.text().decode(new byte[] {'a', -1})).isEqualTo("a\ufffd");
     }
 
     @Test

@@ -240,12 +240,6 @@ public final class JsonObjectReader implements RequestParameters {
         return text(any(name), "field '" + name + "' must be a string");
     }
 
-    /** As {@link #textOrNull}, for an error message. It can have an unpaired surrogate, because its client has truncated it. */
-    public @Nullable String diagnosticOrNull(Field field) {
-        JsonNode value = find(field);
-        return value != null && value.isTextual() ? value.textValue() : textOrNull(field);
-    }
-
     /** A string. Bytes are allowed if they are UTF-8. */
     private static String text(JsonNode value, String otherwise) {
         if (value.isTextual()) {

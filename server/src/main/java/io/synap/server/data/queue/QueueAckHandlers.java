@@ -106,7 +106,7 @@ final class QueueAckHandlers {
     }
 
     private @Nullable NativeByteString error(JsonObjectReader fields) {
-        String text = fields.diagnosticOrNull(DeliveryFields.DELIVERY_ERROR);
+        String text = fields.textOrNull(DeliveryFields.DELIVERY_ERROR);
         return text == null ? null : error.set(text);
     }
 

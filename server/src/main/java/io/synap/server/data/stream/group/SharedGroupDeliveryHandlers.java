@@ -139,7 +139,7 @@ public final class SharedGroupDeliveryHandlers {
 
     private void nack(CommandCall call, Retry retry) {
         store.shared(call);
-        String reason = call.payload().diagnosticOrNull(DeliveryFields.DELIVERY_ERROR);
+        String reason = call.payload().textOrNull(DeliveryFields.DELIVERY_ERROR);
         error.set(reason == null ? "" : reason);
         settle(call, deliveries.beginNack(store.room(), store.group, retry, error));
     }
