@@ -6,6 +6,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.metrics.MetricSourceRegistry;
+import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.data.completion.CompletionEventPublisher;
@@ -45,7 +46,12 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
         if (storage.node().leadership() != null) {
             PresenceRelay.connect(present, storage.node());
         }
-        RoomSubscriptionContext live = new RoomSubscriptionContext(audience, present);
+        RoomSubscriptionContext live = new RoomSubscriptionContext(
+                audience,
+                present,
+                name -> OperationRequester.isRoom(name.toArray())
+                        ? CompletionRoomSettings.OF_ROOMS
+                        : RoomSubscriptionContext.UNBOUNDED);
         LeaderTracker cluster = storage.node().leadership();
         if (cluster != null) {
             RoomSubscriberRelay.connect(audience, storage.node());
@@ -53,7 +59,7 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
                     .asLeader()
                     .handle(
                             MemberLink.Kind.CREATE_ROOM,
-                            new RoomCreationHandler(storage.node(), RespWiring.streams(config)));
+                            new RoomCreationHandler(storage.node(), RespWiring.streams(config), live));
         }
         telemetry.add(families -> {
             if (present.total() > 0) {

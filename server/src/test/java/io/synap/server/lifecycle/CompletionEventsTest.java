@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What goes on after its answer tells how it ended, in the rooms of the request and of the user. */
 class CompletionEventsTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final String MARKER = "{\"count\":9007199254740991,\"bytes\":null,\"age_ms\":null}";
 
     @TempDir
     Path folder;
@@ -82,11 +83,11 @@ class CompletionEventsTest {
     }
 
     @Test
-    void theNameOfASubscribersRoomDoesNotChangeItsRetention() throws Exception {
+    void aSubscribersCompletionRoomIsMarkedAndHasNoEffectiveRetention() throws Exception {
         try (JsonWebSocketClient socket = new JsonWebSocketClient(client, TestServer.httpPort(server), "/ws", null)) {
-            for (String room : List.of("shop_events", "user_events", "request_log")) {
+            for (String room : List.of("user_events", "request_log")) {
                 socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");
-                assertThat(retention(room)).isEqualTo(retention("shop_events"));
+                assertThat(retention(room)).hasToString(MARKER);
             }
         }
     }
@@ -116,8 +117,7 @@ class CompletionEventsTest {
                         "\"source\":\"synap\"",
                         "\"version\":\"1\"");
         assertThat(event("user_u1").get("event").asText()).isEqualTo("backup.completed");
-        HttpResponse<String> room = send("GET /api/v1/streams/request_q1", "");
-        assertThat(room.body()).contains("\"count\":1000", "\"age_ms\":86400000");
+        assertThat(retention("request_q1")).hasToString(MARKER);
     }
 
     @Test

@@ -16,13 +16,18 @@ public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMil
     /** Maximum number of redrives that are watched at the same time. */
     static final int REDRIVES_MAX = 1_000;
 
-    /** The settings of a new room. */
-    public Settings ofRooms() {
-        return new Settings((long) eventsMax, null, ageMillis, null);
-    }
+    /**
+     * The retention count that marks a completion room. No room reaches it, so it removes no event. Every version stores and replicates
+     * it, and a JavaScript number represents it exactly.
+     */
+    private static final long MARKER_COUNT = (1L << 53) - 1;
 
-    /** Whether a room was created with these settings. */
+    /** The settings of a completion room. */
+    public static final Settings OF_ROOMS = new Settings(MARKER_COUNT, null, null, null);
+
+    /** Whether a room has the settings of a completion room. Earlier versions stored the limits as its retention. */
     boolean areOf(StreamRoom room) {
-        return room.config().equals(new StreamRoom.Config(eventsMax, 0, ageMillis, false));
+        return room.config().equals(new StreamRoom.Config(MARKER_COUNT, 0, 0, false))
+                || room.config().equals(new StreamRoom.Config(eventsMax, 0, ageMillis, false));
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.data.completion;
 
+import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -8,6 +9,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.node.DataNode;
@@ -29,19 +31,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes to the rooms of requesters and deletes rooms that are no longer needed. Confined to one thread.
  *
- * <p>A room that this class creates has a retention. A client can have created the room first, and can keep its own events there. Such a
- * room keeps its settings. If it has no retention, this class removes old completion events from it, and never any other event.
+ * <p>Clients can append their own events to such a room, and a retention would remove those too. So this class removes old completion
+ * events itself. It removes nothing from a room that a client has created explicitly or has given a retention.
  */
 final class CompletionRoomWriter {
     private static final String VERSION = "1";
     /** Rooms that are checked while a shard is locked once. */
     private static final int SLICE_ROOMS = 128;
+    /** Events that one sweep removes from a room. */
+    private static final int SLICE_EVENTS = 1024;
 
     private final DataNode node;
     private final ShardAccessor access;
@@ -93,7 +96,7 @@ final class CompletionRoomWriter {
         events.execute(() -> {
             make(room.toArray());
             // The append is last, because the whole task is repeated if the shard moves.
-            var _ = change(room, this::surplus);
+            var _ = change(room, this::displace);
             append(room.toArray(), event);
         });
     }
@@ -103,7 +106,7 @@ final class CompletionRoomWriter {
         streams.close();
         if (!there) {
             limits.ensureRoom(node.engine());
-            events.configure(room, Mode.CREATE, settings.ofRooms());
+            events.configure(room, Mode.CREATE, CompletionRoomSettings.OF_ROOMS);
         }
     }
 
@@ -124,22 +127,57 @@ final class CompletionRoomWriter {
                 .append();
     }
 
-    /** The trim of the oldest event, if that is a completion event and a room without retention has reached the limit. */
-    private @Nullable StreamOperation surplus(StreamRoom room) {
-        return isUnbounded(room) && room.length() >= settings.eventsMax() && isCompletion(room, room.firstOffset())
-                ? new StreamOperation.TrimRoom(
-                        Bytes.of(room.name()), new Trim(Trim.By.LENGTH, false, room.length() - 1, 0, 0))
-                : null;
+    /** Removes the completion event that the next append pushes out of the room's latest events. */
+    private @Nullable StreamOperation displace(StreamRoom room) {
+        long offset = room.nextOffset() - settings.eventsMax();
+        if (!isTrimmable(room) || offset < room.firstOffset() || !isCompletion(room, offset)) {
+            return null;
+        }
+        if (offset == room.firstOffset()) {
+            return trim(room, 1);
+        }
+        long event = room.event(offset);
+        EventId id = new EventId(
+                EventId.Kind.EXPLICIT, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
+        return new StreamOperation.Remove(Bytes.of(room.name()), List.of(id));
     }
 
-    private static boolean isUnbounded(StreamRoom room) {
-        return room.config().equals(StreamRoom.Config.UNBOUNDED) && room.groups() == null && room.sealedLength() == 0;
+    /** Removes the expired completion events at the start of a room. */
+    private @Nullable StreamOperation expire(StreamRoom room) {
+        int count = 0;
+        for (long offset = room.firstOffset();
+                count < SLICE_EVENTS && isExpired(room, offset);
+                offset = room.ceiling(offset + 1)) {
+            count++;
+        }
+        return count == 0 ? null : trim(room, count);
+    }
+
+    private static StreamOperation trim(StreamRoom room, int count) {
+        return new StreamOperation.TrimRoom(
+                Bytes.of(room.name()), new Trim(Trim.By.LENGTH, false, room.length() - count, 0, 0));
+    }
+
+    private boolean isCompletionRoom(StreamRoom room) {
+        return OperationRequester.isRoom(room.name()) && settings.areOf(room);
+    }
+
+    private boolean isTrimmable(StreamRoom room) {
+        return isCompletionRoom(room) && room.length() > 0 && room.sealedLength() == 0 && !room.hasProtectedEvents();
+    }
+
+    private boolean isExpired(StreamRoom room, long offset) {
+        return offset >= 0
+                && isTrimmable(room)
+                && StoredStreamEvent.time(room.event(offset)) < access.now() - settings.ageMillis()
+                && isCompletion(room, offset);
     }
 
     /** Whether the server has written the event for the request or the user that the room is named after. */
     private boolean isCompletion(StreamRoom room, long offset) {
         long event = room.event(offset);
-        return text(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
+        return event != 0
+                && text(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
                 && new OperationRequester(
                                 text(event, StreamEventFieldFormat.REQUEST_ID),
                                 text(event, StreamEventFieldFormat.USER_ID))
@@ -154,13 +192,17 @@ final class CompletionRoomWriter {
                 : "";
     }
 
-    /** Deletes idle rooms and returns their number. */
+    /** Removes expired completion events, deletes idle rooms, and returns the number of those rooms. */
     int sweep() throws InterruptedException {
         int removed = 0;
         access.tick();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            for (Bytes room : access.shard(shard).isServed() ? idle(shard) : List.<Bytes>of()) {
-                removed += change(room, open -> isIdle(open) ? new StreamOperation.Delete(room) : null) ? 1 : 0;
+            for (Bytes room : access.shard(shard).isServed() ? candidates(shard) : List.<Bytes>of()) {
+                var _ = change(room, this::expire);
+                if (topics.roomReaderCount(room) == 0
+                        && change(room, open -> isIdle(open) ? new StreamOperation.Delete(room) : null)) {
+                    removed++;
+                }
             }
         }
         access.endBatch();
@@ -168,8 +210,8 @@ final class CompletionRoomWriter {
         return removed;
     }
 
-    private List<Bytes> idle(int shard) {
-        List<Bytes> idle = new ArrayList<>();
+    private List<Bytes> candidates(int shard) {
+        List<Bytes> found = new ArrayList<>();
         byte @Nullable [] after = null;
         int looked;
         do {
@@ -181,44 +223,28 @@ final class CompletionRoomWriter {
                     }
                     looked++;
                     after = room.name();
-                    if (isIdle(room)) {
-                        idle.add(Bytes.of(room.name()));
+                    if (isIdle(room) || isExpired(room, room.firstOffset())) {
+                        found.add(Bytes.of(room.name()));
                     }
                 }
             } finally {
                 access.close();
             }
         } while (looked == SLICE_ROOMS);
-        return idle;
+        return found;
     }
 
     private boolean isIdle(StreamRoom room) {
-        if (!OperationRequester.isRoom(room.name())
-                || room.groups() != null
-                || audience.count(Bytes.of(room.name())) > 0) {
-            return false;
-        }
-        long unusedMillis = access.now() - Math.max(room.created(), access.ofWall(room.lastIdMillis()));
-        if (unusedMillis <= settings.idleMillis()) {
-            return false;
-        }
         return room.length() == 0
-                ? settings.areOf(room)
-                : unusedMillis > settings.ageMillis() && isUnbounded(room) && hasOnlyCompletions(room);
-    }
-
-    private boolean hasOnlyCompletions(StreamRoom room) {
-        return room.length() <= settings.eventsMax()
-                && LongStream.iterate(room.firstOffset(), offset -> offset >= 0, offset -> room.ceiling(offset + 1))
-                        .allMatch(offset -> isCompletion(room, offset));
+                && isCompletionRoom(room)
+                && room.groups() == null
+                && Math.max(room.created(), access.ofWall(room.lastIdMillis())) < access.now() - settings.idleMillis()
+                && audience.count(Bytes.of(room.name())) == 0;
     }
 
     /** Applies the operation that is chosen under the shard's lock, and returns whether there was one. */
     private boolean change(Bytes changed, Function<StreamRoom, @Nullable StreamOperation> choice)
             throws InterruptedException {
-        if (topics.roomReaderCount(changed) > 0) {
-            return false;
-        }
         int shard = HashSlots.shardOf(changed.toArray());
         access.awaitLogSpace(changed.length() + InternalRoomWriter.OVERHEAD_BYTES);
         access.ensureServing();

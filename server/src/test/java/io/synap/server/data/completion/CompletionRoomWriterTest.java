@@ -102,7 +102,7 @@ final class CompletionRoomWriterTest {
     void emptyAndIdleRoomsGoUnlessSomebodyLooks() throws InterruptedException {
         tell("q", "u");
         run(new StreamOperation.Configure(Bytes.utf8("user_mine"), Mode.CREATE, SETTINGS_OF_OTHERS));
-        run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, SETTINGS.ofRooms()));
+        run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.OF_ROOMS));
         assertThat(rooms.sweep()).isZero();
         run(new StreamOperation.TrimRoom(Bytes.utf8("request_q"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         run(new StreamOperation.TrimRoom(Bytes.utf8("user_u"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
@@ -117,26 +117,42 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void aRoomOfAClientLosesOnlyCompletionEvents() throws InterruptedException {
-        for (String room : List.of("request_q", "user_events", "user_shared")) {
-            run(new StreamOperation.Configure(Bytes.utf8(room), Mode.CREATE, SETTINGS_OF_OTHERS));
-        }
+    void aCompletionRoomLosesOnlyCompletionEvents() throws InterruptedException {
         tell("", "events");
-        tell("", "shared");
         InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
-        for (String room : List.of("user_events", "user_shared")) {
-            other.execute(() ->
-                    other.begin(Bytes.utf8(room).toArray(), "signup", Map.of()).append());
-        }
         for (int i = 0; i < 5; i++) {
+            other.execute(() -> other.begin(Bytes.utf8("user_events").toArray(), "signup", Map.of())
+                    .append());
+        }
+        for (int i = 0; i < 20; i++) {
             tell("q", "events");
         }
         now.addAndGet(9_000);
         assertThat(rooms.sweep()).isZero();
-        assertThat(names()).containsExactly("request_q 3", "user_events 6", "user_shared 2");
+        assertThat(names()).containsExactly("request_q 3", "user_events 9");
         now.addAndGet(1_001);
         assertThat(rooms.sweep()).isEqualTo(1);
-        assertThat(names()).containsExactly("user_events 6", "user_shared 2");
+        assertThat(names()).containsExactly("user_events 8");
+    }
+
+    @Test
+    void aRoomThatAClientHasCreatedKeepsAllEvents() throws InterruptedException {
+        run(new StreamOperation.Configure(Bytes.utf8("user_audit"), Mode.CREATE, SETTINGS_OF_OTHERS));
+        for (int i = 0; i < 5; i++) {
+            tell("", "audit");
+        }
+        now.addAndGet(10_001);
+        assertThat(rooms.sweep()).isZero();
+        assertThat(names()).containsExactly("user_audit 5");
+    }
+
+    @Test
+    void unusedRoomsOfSubscribersAndOfEarlierVersionsAreDeleted() throws InterruptedException {
+        run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.OF_ROOMS));
+        run(new StreamOperation.Configure(
+                Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));
+        now.addAndGet(5_001);
+        assertThat(rooms.sweep()).isEqualTo(2);
     }
 
     private static final StreamOperation.Settings SETTINGS_OF_OTHERS = new StreamOperation.Settings(0L, 0L, 0L, false);

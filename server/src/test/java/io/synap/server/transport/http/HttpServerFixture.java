@@ -318,7 +318,8 @@ final class HttpServerFixture implements AutoCloseable {
                 new RoomSubscriptionContext(
                         new RoomSubscriberCounts(),
                         new PresenceService(
-                                PresenceLimits.DEFAULTS, Clock.systemUTC(), () -> System.nanoTime() / 1_000_000)),
+                                PresenceLimits.DEFAULTS, Clock.systemUTC(), () -> System.nanoTime() / 1_000_000),
+                        name -> RoomSubscriptionContext.UNBOUNDED),
                 RedriveStartListener.NONE,
                 pubSub,
                 CHANNELS,

@@ -1,6 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -22,12 +23,14 @@ public final class RoomCreationHandler implements MemberLink.Handler {
 
     private final DataNode node;
     private final StreamLimits limits;
+    private final RoomSubscriptionContext subscriptions;
     private final StreamService rooms;
     private final NativeByteString name = new NativeByteString();
 
-    public RoomCreationHandler(DataNode node, StreamLimits limits) {
+    public RoomCreationHandler(DataNode node, StreamLimits limits, RoomSubscriptionContext subscriptions) {
         this.node = node;
         this.limits = limits;
+        this.subscriptions = subscriptions;
         this.rooms = new StreamService(node.newAccess(), limits.eventBytesMax());
         rooms.access().coalesceWakeUpsOn(Runnable::run);
     }
@@ -41,7 +44,8 @@ public final class RoomCreationHandler implements MemberLink.Handler {
         try {
             limits.ensureRoom(node.engine());
             if (access.hasLogSpace((long) room.length + OPERATION_BYTES)) {
-                var _ = rooms.configure(name.set(room), Mode.CREATE, RoomSubscriptionContext.UNBOUNDED);
+                var _ = rooms.configure(
+                        name.set(room), Mode.CREATE, subscriptions.newRooms().apply(Bytes.of(room)));
             }
         } catch (SynapException refused) {
             LOG.debug("no room is created for {}", link.peer(), refused);

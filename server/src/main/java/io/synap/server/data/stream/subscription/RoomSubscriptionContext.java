@@ -1,15 +1,18 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
+import java.util.function.Function;
 
 /**
  * The dependencies of room subscriptions on all event loops. Thread-safe.
  *
  * @param subscriberCounts counts subscribers
+ * @param newRooms gives the settings of a room that a subscriber creates, by the room's name
  */
-public record RoomSubscriptionContext(RoomSubscriberCounts subscriberCounts, PresenceService presence) {
-    /** The settings of a room that a subscriber creates. */
+public record RoomSubscriptionContext(
+        RoomSubscriberCounts subscriberCounts, PresenceService presence, Function<Bytes, Settings> newRooms) {
     public static final Settings UNBOUNDED = new Settings(null, null, null, null);
 }

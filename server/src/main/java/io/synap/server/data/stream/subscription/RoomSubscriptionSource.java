@@ -104,7 +104,7 @@ public final class RoomSubscriptionSource {
 
     private void create(Bytes name) {
         try {
-            var _ = store.configure(Mode.EITHER, RoomSubscriptionContext.UNBOUNDED);
+            var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
         } catch (SynapException refused) {
             throw refused.code() == ErrorCode.READ_ONLY
                     ? new LeaderRequiredException(

@@ -94,7 +94,9 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         StreamServiceAdapter store = new StreamServiceAdapter(
                 commands, topicCommands, StreamLimits.DEFAULTS, CommandLimits.DEFAULTS, engine);
         source = new RoomSubscriptionSource(
-                store, new RoomSubscriptionContext(audience, presence), new PresenceFanOutRegistry(presence));
+                store,
+                new RoomSubscriptionContext(audience, presence, room -> RoomSubscriptionContext.UNBOUNDED),
+                new PresenceFanOutRegistry(presence));
         topics = new TopicSubscriptionSource(source, topicCommands);
         writer = new StreamService(node.newAccess(), 1 << 20);
         topicWriter = new TopicService(writer.access(), TopicLimits.DEFAULTS);
