@@ -141,7 +141,7 @@ public final class LiveSettings {
         return selected;
     }
 
-    private boolean isReplicated(String path) {
+    boolean isReplicated(String path) {
         SettingDefinition setting = SettingCatalogue.OF_SYNAP.find(path);
         return setting != null && setting.replicated() && config().cluster().enabled();
     }

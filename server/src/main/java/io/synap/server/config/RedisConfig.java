@@ -38,6 +38,12 @@ public final class RedisConfig {
         return found;
     }
 
+    /** Whether the parameter stands for a setting that can change, and that a cluster does not replicate. */
+    public boolean isNodeSetting(String name) {
+        return parameters.get(name.toLowerCase(Locale.ROOT)) instanceof RedisConfigParameter.Live changeable
+                && !live.isReplicated(changeable.path());
+    }
+
     /** Changes one parameter. Returns the error line, or empty on success. */
     public Optional<String> set(String name, String value) {
         return set(List.of(name, value));

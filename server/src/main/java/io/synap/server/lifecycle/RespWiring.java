@@ -137,6 +137,11 @@ final class RespWiring implements RespAdminOperations {
     }
 
     @Override
+    public boolean isNodeSetting(String parameter) {
+        return names.isNodeSetting(parameter);
+    }
+
+    @Override
     public void info(String section, BiConsumer<String, Object> line) {
         operations.info(section).forEach(line);
         if (section.equals("server")) {

@@ -292,11 +292,27 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aForwardedTransactionCannotAddressTheLeader() throws IOException {
+    void aForwardedTransactionReadsTheLeadersNodeButCannotChangeIt() throws IOException {
         RespClient client = connect(follower());
-        for (String command : List.of("INFO", "CONFIG RESETSTAT", "CLIENT KILL ID 999999", "BGSAVE")) {
+        for (String command : List.of(
+                "CONFIG SET timeout 0 MAXCLIENTS 99",
+                "SLOWLOG RESET",
+                "ACL LOG RESET",
+                "CONFIG RESETSTAT",
+                "CLIENT KILL ID 999999",
+                "BGSAVE")) {
             assertThat(call(client, "MULTI", command, "EXEC")).contains("outside the transaction", "EXECABORT");
         }
+        assertThat(call(
+                        client,
+                        "MULTI",
+                        "INFO server",
+                        "CONFIG GET port",
+                        "CLIENT LIST",
+                        "CONFIG SET timeout 0 hz 10",
+                        "EXEC"))
+                .contains("tcp_port:" + members.get(leader).respPort())
+                .endsWith(", OK]");
         assertThat(call(client, "MULTI", "TIME", "CLIENT ID", "EXEC"))
                 .endsWith("], " + call(client, "CLIENT ID") + "]");
     }

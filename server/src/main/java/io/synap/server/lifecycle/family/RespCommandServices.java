@@ -25,6 +25,11 @@ public record RespCommandServices(
     }
 
     @Override
+    public boolean isNodeSetting(String parameter) {
+        return admin.isNodeSetting(parameter);
+    }
+
+    @Override
     public int cachedScripts() {
         return scripts.cache().count();
     }

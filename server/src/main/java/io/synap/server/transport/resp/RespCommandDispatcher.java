@@ -347,7 +347,9 @@ final class RespCommandDispatcher {
         // Outside a transaction, such commands come only from members of earlier versions and through tunnels.
         if (client.isForwarded()
                 && (client.transaction() != null
-                        ? command.differsOnLeader(arguments)
+                        ? command.changesNode(
+                                        arguments, connection.loop().shared().handlers())
+                                || (client.origin() == null && command.isClient("UNBLOCK", arguments))
                         : command.lowerName().equals("shutdown"))) {
             throw RespCommandContext.error("'" + command.lowerName()
                     + "' would address the leader instead of this member; send it "

@@ -118,16 +118,23 @@ public record RespCommandEntry(
         };
     }
 
-    /** Whether it would mean something else if the leader executed it for the client of another member. */
-    boolean differsOnLeader(RespArguments arguments) {
-        return isAboutNode(arguments)
-                && switch (lowerName) {
-                    case "time", "command", "module", "lolwut" -> false;
-                    case "acl" -> arguments.is(1, "LOG");
-                    case "client" -> !arguments.is(1, "ID");
-                    case "cluster" -> !arguments.is(1, "KEYSLOT");
-                    default -> true;
-                };
+    /** Whether it changes only the node that executes it. It omits the commands that every transaction refuses. */
+    boolean changesNode(RespArguments arguments, RespHandlerProvider handlers) {
+        int count = arguments.count();
+        return switch (lowerName) {
+            case "bgsave", "bgrewriteaof" -> true;
+            case "client" ->
+                isClient("KILL", arguments) || isClient("PAUSE", arguments) || isClient("UNPAUSE", arguments);
+            case "slowlog" -> count == 2 && arguments.is(1, "RESET");
+            case "acl" -> count == 3 && arguments.is(1, "LOG") && arguments.is(2, "RESET");
+            case "config" ->
+                (count > 2 && arguments.is(1, "SET"))
+                        ? IntStream.range(1, count / 2)
+                                .mapToObj(pair -> arguments.latin1(2 * pair))
+                                .anyMatch(handlers::isNodeSetting)
+                        : count == 2 && arguments.is(1, "RESETSTAT");
+            default -> false;
+        };
     }
 
     boolean awaitsReplicas() {

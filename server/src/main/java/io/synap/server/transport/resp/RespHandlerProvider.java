@@ -7,6 +7,9 @@ public interface RespHandlerProvider {
     /** Creates the handlers of all commands for one event loop, and adds them to {@link RespEventLoop#commands}. */
     void register(RespEventLoop loop);
 
+    /** Whether CONFIG SET of this parameter changes only the node that executes it. */
+    boolean isNodeSetting(String parameter);
+
     /** The number of scripts in the script cache. */
     int cachedScripts();
 

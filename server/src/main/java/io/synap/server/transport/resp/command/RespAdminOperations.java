@@ -23,6 +23,11 @@ public interface RespAdminOperations {
      */
     CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait);
 
+    /** Whether CONFIG SET of this parameter changes only the node that executes it. */
+    default boolean isNodeSetting(String parameter) {
+        return true;
+    }
+
     /** Adds lines to a section of INFO, whose name is in lower case. */
     default void info(String section, BiConsumer<String, Object> line) {}
 
