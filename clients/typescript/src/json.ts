@@ -48,19 +48,16 @@ function rawLiteral(value: unknown): string | undefined {
   return typeof value === 'bigint' ? String(value) : value instanceof RawJson ? value.text : undefined;
 }
 
-/** As `stringifyJson`, but it throws if a part of the value would lose its content. */
+/** As `stringifyJson`, but it throws if an object would lose its content or a `bigint` would be rounded. */
 export function losslessJson(value: unknown): string {
-  return encodeJson(value, (each, name, holder) => {
-    // `toJSON` has replaced an invalid date with null.
-    const isInvalidDate = each === null && tagOf((holder as Record<string, unknown>)[name]) === 'Date';
-    const loss = isInvalidDate ? 'an invalid Date' : lossOf(each);
+  return encodeJson(value, (each, name) => {
+    const loss = lossOf(each);
     if (loss) throw new TypeError(`${name ? `"${name}"` : 'it'} is ${loss}`);
     return rawLiteral(each);
   });
 }
 
 function lossOf(value: unknown): string | undefined {
-  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
   if (typeof value === 'bigint') {
     const rounded = isReadAsNumber(String(value)) && BigInt(Number(value)) !== value;
     return rounded ? 'a bigint that would be read as a rounded number; set exactValues' : undefined;
