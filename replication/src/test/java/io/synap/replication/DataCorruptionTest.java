@@ -12,6 +12,7 @@ import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalEndState;
+import io.synap.replication.log.WalWatermark;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -19,6 +20,8 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Changed bits and missing files: a start never gives a wrong state without an error, and after a repair a start always
@@ -71,7 +74,7 @@ final class DataCorruptionTest {
 
     private static List<String> names(SimulatedFileStore files) throws IOException {
         return files.list(DIRECTORY).stream()
-                .filter(name -> !name.equals("LOCK"))
+                .filter(name -> !name.equals("LOCK") && !name.equals(WalWatermark.NAME))
                 .toList();
     }
 
@@ -202,6 +205,8 @@ final class DataCorruptionTest {
     @Test
     void anIncompleteEndIsRemovedAndTheNextStartSucceeds() throws IOException {
         SimulatedFileStore files = directory(false, false);
+        // As after a power cut, which the watermark need not survive.
+        WalWatermark.delete(files, DIRECTORY);
         Path last = DIRECTORY.resolve(usedSegments(files).getLast());
         byte[] content = files.content(last);
         int end = content.length;
@@ -242,6 +247,34 @@ final class DataCorruptionTest {
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.ALWAYS, 2))
                 .isInstanceOf(UnusableDataDirectoryException.class)
                 .hasMessageContaining("already durable");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aSyncedEndThatIsTruncatedOrZeroedStopsTheStart(boolean closed, boolean zeroed) throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
+        TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
+        node.awaitSynced(node.set(0, "kept", new byte[100]));
+        long boundary = node.log().storedSynced().offset();
+        node.awaitSynced(node.set(0, "lost", new byte[100]));
+        if (closed) {
+            node.close();
+        } else {
+            files.killProcess();
+            node.abandon();
+        }
+        for (long cut : new long[] {boundary, boundary + 60}) {
+            SimulatedFileStore damaged = files.copy();
+            try (var file = damaged.open(DIRECTORY.resolve(usedSegments(files).getLast()))) {
+                long size = file.size();
+                file.setSize(cut);
+                file.setSize(zeroed ? size : cut);
+            }
+
+            assertThatThrownBy(() -> new TestNode(damaged, FsyncPolicy.ALWAYS, 2))
+                    .hasMessageContaining("already durable");
+            repairAndStart(damaged, "cut at " + cut);
+        }
     }
 
     private static List<String> usedSegments(SimulatedFileStore files) throws IOException {

@@ -8,6 +8,7 @@ import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalWatermark;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
@@ -105,6 +106,7 @@ public final class DataDirectoryDoctor {
                 known.withSnapshots(plan.base().stream().toList())
                         .withSegmentAtLeast(logKept ? plan.end().segment() : next)
                         .branched(id, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis()));
+        WalWatermark.delete(files, directory);
         if (!logKept) {
             // Without a log after the base an empty log is created. This follows the manifest, which must contain its
             // history.

@@ -9,6 +9,7 @@ import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalWatermark;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * until the copy is complete and verified; the next start replaces it.
  */
 public final class FullSyncReceiver implements Closeable {
-    static final String FOLDER = "incoming";
+    /** The subdirectory of a full sync in progress. */
+    public static final String FOLDER = "incoming";
 
     private static final Logger LOG = LoggerFactory.getLogger(FullSyncReceiver.class);
     /** Exists once everything was received; contains the name of the folder for the present data. */
@@ -204,6 +206,7 @@ public final class FullSyncReceiver implements Closeable {
                 || name.equals(PersistedClock.NAME)
                 || name.equals(HashSeed.NAME)
                 || name.equals(RequiredRunsFile.NAME)
+                || name.equals(WalWatermark.NAME)
                 || WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name);
     }

@@ -55,6 +55,9 @@ public final class WalScanner {
         if (ending == null) {
             ending = end();
         }
+        if (!(ending instanceof WalEndState.Broken) && WalWatermark.read(files, directory).isAfter(end)) {
+            ending = shortened(ending);
+        }
         return new WalScanResult(
                 List.copyOf(segments),
                 known,
@@ -70,6 +73,14 @@ public final class WalScanner {
             return new WalEndState.Empty();
         }
         return closed ? new WalEndState.Closed() : new WalEndState.Unclosed();
+    }
+
+    /** The log ends before a position that was synced. */
+    private WalEndState shortened(WalEndState ending) {
+        return ending instanceof WalEndState.Torn torn
+                ? new WalEndState.Broken(torn.damage())
+                : new WalCorruptionScanner(files, directory, known, sequences)
+                        .broken(WalSegmentNames.path(directory, end.segment()), end, "the end of the log is missing");
     }
 
     private WalEndState missing(long number, List<Long> behind) throws IOException {

@@ -1,5 +1,6 @@
 package io.synap.replication.log;
 
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
@@ -44,6 +45,7 @@ final class WalSegmentChain implements Closeable {
     private final WalOptions options;
 
     private final Object identity;
+    private final WalWatermark watermark;
     private final DiskStallTimer writeWait;
     private final DiskStallTimer syncWait;
 
@@ -69,6 +71,7 @@ final class WalSegmentChain implements Closeable {
 
     private FileHandle writing;
     private WalPosition written;
+    private int writtenSalt;
     private WalPosition known;
 
     /** Starts the chain with its first segment, whose file is already durable. */
@@ -99,6 +102,7 @@ final class WalSegmentChain implements Closeable {
         this.known = new WalPosition(first.header().number(), offset);
         this.written = known;
         this.marked = known;
+        this.watermark = new WalWatermark(files, directory);
         this.next = new NextWalSegment(preparer, () -> stopping);
         next.prepare(first.header().number() + 1);
     }
@@ -136,6 +140,7 @@ final class WalSegmentChain implements Closeable {
         bytes += length;
         synchronized (this) {
             written = new WalPosition(current.header().number(), offset);
+            writtenSalt = salt();
         }
     }
 
@@ -267,10 +272,12 @@ final class WalSegmentChain implements Closeable {
         List<FileHandle> full;
         FileHandle last;
         WalPosition position;
+        int salt;
         synchronized (this) {
             full = List.copyOf(retired);
             last = writing;
             position = written;
+            salt = writtenSalt;
         }
         syncWait.begin();
         try {
@@ -282,6 +289,7 @@ final class WalSegmentChain implements Closeable {
             syncWait.end();
         }
         ensureInPlace(position.segment());
+        watermark.write(position, salt);
         synchronized (this) {
             retired.removeAll(full);
             known = position;
@@ -330,6 +338,9 @@ final class WalSegmentChain implements Closeable {
 
     /** Opens a segment for reading. If it is still being written, the reader must be told how far it may read. */
     WalSegmentReader read(long number) throws IOException {
+        if (!files.exists(path(number))) {
+            throw new CorruptDataException(path(number), 0, "the segment is missing");
+        }
         return new WalSegmentReader(files, directory, number);
     }
 
@@ -421,7 +432,7 @@ final class WalSegmentChain implements Closeable {
     /** Closes the files; a prepared segment that was not used is deleted. */
     @Override
     public void close() throws IOException {
-        try {
+        try (watermark) {
             discardPrepared();
         } finally {
             synchronized (this) {

@@ -1,6 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
@@ -186,7 +187,7 @@ final class WalSegmentReader implements Closeable {
             windowStart = from;
             windowBytes = file.read(from, window.address(), Math.min(window.bytes(), size - from));
             if (windowBytes < bytes) {
-                throw new IOException(path + " was truncated while it was read");
+                throw new CorruptDataException(path, from, "the segment was truncated while it was read");
             }
         }
         return window.address() + (from - windowStart);

@@ -38,10 +38,14 @@ final class DurableRaftReplyInterceptor implements ServerInterceptor {
 
     private Object durable(Object reply) {
         if (reply instanceof RequestVoteReplyProto vote && vote.getServerReply().getSuccess()) {
-            state.syncDirectory();
+            state.recordVote();
         } else if (reply instanceof AppendEntriesReplyProto appended && appended.getResult() == AppendResult.SUCCESS) {
             RaftLog log = state.division().getRaftLog();
-            return limited(appended, log.getFlushIndex(), log.getLastCommittedIndex());
+            AppendEntriesReplyProto sent = limited(appended, log.getFlushIndex(), log.getLastCommittedIndex());
+            if (sent.getMatchIndex() >= 0) {
+                state.recordAcknowledged(sent.getTerm(), sent.getMatchIndex());
+            }
+            return sent;
         }
         return reply;
     }

@@ -59,10 +59,17 @@ public final class MemberDataQuarantine {
     public static boolean repair(RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock)
             throws IOException {
         boolean moved = failure instanceof AddressChangedException;
-        if (!(moved || isDamage(failure)) || !AppliedIndex.isMember(directory)) {
+        FileStore files = new DiskFileStore();
+        // A spare, or a server in its first full sync, has no Raft log and no applied index.
+        if (!(moved || isDamage(failure))
+                || !(AppliedIndex.isMember(directory) || files.exists(directory.resolve(ReplicaOfState.NAME)))) {
             return false;
         }
         if (!awaitOtherLeader(group, self)) {
+            if (failure instanceof CorruptDataException) {
+                LOG.error("a file of this member is damaged, and the others have no leader. Start this server again when"
+                        + " they have one, and it copies their data. If they are lost, run './synap cluster recover'");
+            }
             if (failure instanceof IOException) {
                 return false;
             }
@@ -73,7 +80,6 @@ public final class MemberDataQuarantine {
                             + " leader, and it copies their data",
                     failure);
         }
-        FileStore files = new DiskFileStore();
         RaftGroupId own = RaftNode.clusterIdOf(files, directory);
         if (own != null && !own.equals(group.raft().getGroupId())) {
             throw new IOException(
@@ -85,7 +91,7 @@ public final class MemberDataQuarantine {
             // In this order: without its votes the member joins as a new one, and without a manifest the rest is
             // damaged.
             List<String> names = new ArrayList<>(
-                    List.of(AppliedIndex.RAFT_DIRECTORY, ManifestFile.NAME, AppliedIndex.NAME, ReplicaOfState.NAME));
+                    List.of(AppliedIndex.RAFT_DIRECTORY, FullSyncReceiver.FOLDER, ManifestFile.NAME, AppliedIndex.NAME, ReplicaOfState.NAME));
             names.addAll(files.list(directory).stream()
                     .filter(FullSyncReceiver::isData)
                     .toList());

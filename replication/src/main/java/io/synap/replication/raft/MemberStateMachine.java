@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
 import java.io.IOException;
@@ -7,6 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The membership state of this server, and the marker files that carry it over a restart. Thread-safe: one thread joins, and any can
@@ -61,6 +64,8 @@ final class MemberStateMachine {
     interface GroupJoin {
         void run() throws IOException;
     }
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemberStateMachine.class);
 
     /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
     private static final String JOINING = "JOINING";
@@ -145,11 +150,17 @@ final class MemberStateMachine {
 
     /** Whether the data is not known to be that of this cluster, so that the server must not accept its entries. */
     boolean needsFullSync(String clusterId) throws IOException {
+        return isIn(State.EMPTY) || (isIn(State.SYNCED) && !isSyncedWith(clusterId));
+    }
+
+    private boolean isSyncedWith(String clusterId) throws IOException {
         Path marker = directory.resolve(SYNCED_WITH);
-        return isIn(State.EMPTY)
-                || (isIn(State.SYNCED)
-                        && !(files.exists(marker)
-                                && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId))));
+        try {
+            return files.exists(marker) && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId));
+        } catch (CorruptDataException damaged) {
+            LOG.warn("the full sync is repeated, because its marker is damaged: {}", damaged.describe());
+            return false;
+        }
     }
 
     private static String syncedText(String clusterId) {

@@ -4,10 +4,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
@@ -19,6 +24,8 @@ import org.apache.ratis.util.TimeDuration;
 final class RaftLogAppender extends GrpcLogAppender {
     /** The time for the clients of a committed entry to send their next write, whose entry carries the commit index. */
     private static final long COMMIT_DELAY_MILLIS = 1;
+
+    private static final long APPEND_BYTES_MAX = SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX).getSize();
 
     private final BooleanSupplier hasUnproposedRecords;
     private final AwaitForSignal signal = new LatchedSignal();
@@ -33,6 +40,42 @@ final class RaftLogAppender extends GrpcLogAppender {
             BooleanSupplier hasUnproposedRecords) {
         super(server, leader, follower);
         this.hasUnproposedRecords = hasUnproposedRecords;
+    }
+
+    /** Ratis would cast the transport of the server, which is a proxy of {@link RaftTermGuard}. */
+    @Override
+    public GrpcServicesImpl getServerRpc() {
+        return (GrpcServicesImpl) ((RaftTermGuard.GuardedTransport) getServer().getRaftServer().getServerRpc()).unguarded();
+    }
+
+    /** After a failed read, Ratis only starts another appender, which would fail at the same entry forever. */
+    @Override
+    public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat) throws RaftLogIOException {
+        try {
+            return super.newAppendEntriesRequest(callId, heartbeat);
+        } catch (RaftLogIOException failed) {
+            reportUnreadableEntry();
+            throw failed;
+        }
+    }
+
+    /** Reads the entries of the failed append again, because the exception does not name the index. */
+    private void reportUnreadableEntry() {
+        long index = getFollower().getNextIndex();
+        try {
+            for (long bytes = 0; bytes <= APPEND_BYTES_MAX; index++) {
+                LogEntryProto entry = getRaftLog().get(index);
+                if (entry == null) {
+                    return;
+                }
+                bytes += entry.getSerializedSize();
+            }
+        } catch (RaftLogIOException unreadable) {
+            // Ratis stops an appender with an interrupt, which fails a read too.
+            if (isRunning() && getServer().getStateMachine() instanceof RaftStateMachine own) {
+                own.purgeUnreadable(index, unreadable);
+            }
+        }
     }
 
     /** The interval at which Ratis polls the connection of a follower that reads nothing. It would be 200 µs. */

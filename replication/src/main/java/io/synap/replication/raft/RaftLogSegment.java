@@ -7,14 +7,15 @@ import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,13 +27,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A segment file of the Raft log. A member that was killed, or lost power, may leave the last one incomplete, with
- * zeros for what was not written. It was not acknowledged, so it can be removed; Ratis itself would refuse to start.
+ * zeros for what was not written. Ratis would refuse to start, so that end is removed. Damage can look the same, so {@link
+ * RaftStorageCheck} must have compared the log with what the member has acknowledged.
  */
 final class RaftLogSegment {
     @FunctionalInterface
     interface Visitor {
         void accept(LogEntryProto entry) throws IOException;
     }
+
+    /**
+     * The intact entries at the start of a file.
+     *
+     * @param next the index after the last of them
+     * @param isTorn whether something incomplete follows them
+     */
+    record Extent(long first, long next, boolean isTorn) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLogSegment.class);
     private static final String OPEN = "log_inprogress_";
@@ -42,7 +52,8 @@ final class RaftLogSegment {
 
     private static final long NO_TERM = -1;
     private static final int DEPTH = 3;
-    private static final int HEADER_BYTES = 8;
+    private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
+    private static final int HEADER_BYTES = HEADER.length;
     private static final int LENGTH_BYTES_MAX = 3;
     private static final int CHECKSUM_BYTES = 4;
     private static final int ENTRY_BYTES_MAX = 2 << 20;
@@ -108,7 +119,7 @@ final class RaftLogSegment {
         }
         long last = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
         for (Path each : open) {
-            long first = Long.parseLong(each.getFileName().toString().substring(OPEN.length()));
+            long first = firstIndexOf(each);
             long next = first + new RaftLogSegment(each).repair(applied - first);
             last = Math.max(last, next - 1);
             if (next <= applied) {
@@ -124,23 +135,73 @@ final class RaftLogSegment {
         return firstIndex(folder) <= applied.index() + 1 && !conflicts(folder, applied);
     }
 
-    private static boolean conflicts(Path folder, AppliedIndex applied) throws IOException {
+    /** Whether the log has an entry of another term at the applied index. */
+    static boolean conflicts(Path folder, AppliedIndex applied) throws IOException {
         long term = applied.equals(AppliedIndex.BOOTSTRAP) ? NO_TERM : termAt(folder, applied.index());
         return term != NO_TERM && term != applied.term();
     }
 
     /** The term of an entry; {@link #NO_TERM} if the files lack it. */
     private static long termAt(Path folder, long index) throws IOException {
-        AtomicLong term = new AtomicLong(NO_TERM);
-        List<Path> files = after(folder, index - 1);
-        if (!files.isEmpty()) {
-            read(files.getFirst(), entry -> {
-                if (entry.getIndex() == index) {
-                    term.set(entry.getTerm());
-                }
-            });
+        LogEntryProto entry = entryAt(folder, index);
+        return entry == null ? NO_TERM : entry.getTerm();
+    }
+
+    /** Null if the files lack the entry, or are not intact up to it. */
+    static @Nullable LogEntryProto entryAt(Path folder, long index) throws IOException {
+        List<Path> files = after(folder, Math.max(0, index) - 1);
+        if (files.isEmpty()) {
+            return null;
         }
-        return term.get();
+        RaftLogSegment file = new RaftLogSegment(files.getFirst());
+        int start = HEADER_BYTES;
+        Entry entry = file.entry(start);
+        for (long at = firstIndexOf(file.path); at <= index && entry.isIntact(); at++) {
+            if (at == index) {
+                return file.parse(start, entry);
+            }
+            start = entry.end();
+            entry = file.entry(start);
+        }
+        return null;
+    }
+
+    /**
+     * Verifies the checksums of a file, without changing it.
+     *
+     * @throws CorruptDataException if the header is damaged, or a closed segment lacks an entry
+     */
+    static Extent verify(Path path) throws IOException {
+        RaftLogSegment file = new RaftLogSegment(path);
+        // Ratis syncs the header before it writes an entry.
+        boolean hasHeader = Arrays.equals(HEADER, Arrays.copyOf(file.bytes, HEADER_BYTES));
+        if (!hasHeader && !file.isZero(0, file.bytes.length)) {
+            throw new CorruptDataException(path, 0, "the header of the Raft segment is damaged");
+        }
+        long last = lastIndexMax(path);
+        long next = firstIndexOf(path);
+        int end = HEADER_BYTES;
+        for (Entry entry = file.entry(end); entry.isIntact() && next <= last; entry = file.entry(end)) {
+            next++;
+            end = entry.end();
+        }
+        boolean isOpen = last == Long.MAX_VALUE;
+        if (!isOpen && next <= last) {
+            throw new CorruptDataException(path, end, "entry " + next + " of the Raft log is missing or damaged");
+        }
+        return new Extent(firstIndexOf(path), next, isOpen && !(hasHeader && file.isZero(end, file.bytes.length)));
+    }
+
+    /** The last index of the segment with this entry, whose file can be missing; -1 if no segment follows it. */
+    static long endOfSegment(Path current, long index) {
+        // As File, because Ratis renames and deletes them meanwhile.
+        return Stream.of(Objects.requireNonNullElse(current.toFile().listFiles(), new File[0]))
+                .map(File::toPath)
+                .filter(file -> lastIndexMax(file) >= 0)
+                .mapToLong(file -> firstIndexOf(file) - 1)
+                .filter(end -> end >= index)
+                .min()
+                .orElse(-1);
     }
 
     /** The files that can have entries after an index, in order. */
@@ -154,10 +215,11 @@ final class RaftLogSegment {
     /** The index at which the files begin; {@link Long#MAX_VALUE} if there are none. */
     static long firstIndex(Path folder) throws IOException {
         List<Path> files = after(folder, -1);
-        if (files.isEmpty()) {
-            return Long.MAX_VALUE;
-        }
-        String name = files.getFirst().getFileName().toString();
+        return files.isEmpty() ? Long.MAX_VALUE : firstIndexOf(files.getFirst());
+    }
+
+    private static long firstIndexOf(Path file) {
+        String name = file.getFileName().toString();
         return Long.parseLong(name.substring(name.lastIndexOf('_') + 1).split("-", 2)[0]);
     }
 
@@ -177,8 +239,7 @@ final class RaftLogSegment {
         int start = HEADER_BYTES;
         Entry entry = file.entry(start);
         while (entry.isIntact()) {
-            visitor.accept(
-                    LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(file.bytes, start, entry.end() - start)));
+            visitor.accept(file.parse(start, entry));
             start = entry.end();
             entry = file.entry(start);
         }
@@ -277,6 +338,10 @@ final class RaftLogSegment {
         checksum.update(bytes, start, checked - start);
         int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checked);
         return new Entry((int) end, difference == 0, difference);
+    }
+
+    private LogEntryProto parse(int start, Entry entry) throws IOException {
+        return LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(bytes, start, entry.end() - start));
     }
 
     /** Whether one changed bit explains what is wrong. Zeros in an entry do not prove that it was not written. */

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,7 @@ public final class RaftLogTail {
                 if (files.exists(directory.resolve(AppliedIndex.RAFT_DIRECTORY))
                         && !ReplicaOfState.hasFollowed(files, directory)) {
                     tail.readAfter(AppliedIndex.read(files, directory), directory, logged);
+                    tail.ensureComplete(files, directory);
                 }
             } catch (CorruptDataException damaged) {
                 damage = damaged.describe();
@@ -92,6 +94,14 @@ public final class RaftLogTail {
         entries.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
         for (Path file : RaftLogSegment.after(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
             RaftLogSegment.read(file, entry -> take(file, entry));
+        }
+    }
+
+    private void ensureComplete(FileStore files, Path directory) throws IOException {
+        RaftGroupId id = RaftNode.clusterIdOf(files, directory);
+        if (id != null) {
+            Path folder = RaftNode.folder(directory, id);
+            RaftStorageCheck.ensureReaches(folder, index, RaftWatermark.read(folder).index());
         }
     }
 

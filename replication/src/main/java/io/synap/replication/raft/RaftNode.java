@@ -50,10 +50,10 @@ import org.slf4j.LoggerFactory;
 /** This server's Raft node. Thread-safe. Ratis provides the Raft log, leader election and the transport. */
 public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
-    private static final String CURRENT = "current";
+    static final String CURRENT = "current";
 
     /** Where Ratis keeps the last configuration entry. */
-    private static final String MEMBERS = CURRENT + "/raft-meta.conf";
+    static final String MEMBERS = CURRENT + "/raft-meta.conf";
 
     private final ReplicatedLog log;
     private final RaftGroupClient group;
@@ -128,7 +128,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         long last = -1;
         if (id != null) {
             group.setClusterId(id);
-            last = RaftLogSegment.repair(data.files(), directory.resolve(AppliedIndex.RAFT_DIRECTORY), appliedIndex);
+            last = RaftStorageCheck.verifyAndRepair(data.files(), folder(directory, id), appliedIndex);
         }
         if (id != null || alone) {
             // The list of the configuration would let a server vote that has not been added yet.
@@ -138,9 +138,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
         rpcHandler.attach(monitor, election);
-        guard.setListeners(election, monitor);
         RaftNode started = new RaftNode(log, group, stateMachine, server, monitor, election, guard);
-        started.startServer(id, last, initial, self, roleListener);
+        started.startServer(directory, id, last, initial, self, roleListener);
         monitor.start(id != null || alone);
         if (initial == State.RECOVERING) {
             membership.resume();
@@ -151,19 +150,26 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     private void startServer(
-            @Nullable RaftGroupId id, long lastIndex, State initial, ClusterMember self, RoleListener roleListener)
+            Path directory, @Nullable RaftGroupId id, long lastIndex, State initial, ClusterMember self, RoleListener roleListener)
             throws IOException {
         try {
-            if (id != null) {
+            if (id == null) {
+                guard.setListeners(election, monitor);
+                server.start();
+            } else {
+                TornTailGuard tornTail = new TornTailGuard(folder(directory, id), server, id);
+                guard.setListeners(tornTail, election, monitor);
                 monitor.ensureNotRolledBack(lastIndex);
+                server.start();
+                tornTail.onStarted();
             }
-            server.start();
             if (id != null && initial == State.RECOVERING) {
                 loadConfiguration(id, self, roleListener);
             }
         } catch (IOException | RuntimeException failed) {
             server.close();
             guard.onServerClosed();
+            stateMachine.closeWatermark();
             throw failed;
         }
         group.pool().open();
@@ -319,6 +325,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                         .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.peers(status.voters()))))
                 .build();
         Path file = folder(directory, id).resolve(MEMBERS);
+        // The next start records the checksum of this entry.
+        RaftWatermark.store(
+                folder(directory, id), RaftWatermark.read(folder(directory, id)).withConfiguration(new byte[0]));
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
             entry.writeTo(out);
         }
@@ -475,6 +484,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         server.close();
         guard.onServerClosed();
         group.pool().close();
+        stateMachine.closeWatermark();
         LOG.debug("left the cluster");
     }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -27,12 +28,15 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The Ratis state machine: applies committed entries to the replicated log, in order. Called by Ratis' threads. */
 final class RaftStateMachine extends BaseStateMachine {
@@ -49,6 +53,12 @@ final class RaftStateMachine extends BaseStateMachine {
         }
     }
 
+    @FunctionalInterface
+    private interface WatermarkUpdate {
+        void apply(RaftWatermark watermark) throws IOException;
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftStateMachine.class);
     private static final long FULL_SYNC_START_SECONDS_MAX = 10;
     // A checkpoint follows 64 MB or 2,048 entries, which a start applies again.
     private static final long CHECKPOINT_BYTES = 64 << 20;
@@ -85,6 +95,12 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** Null until Ratis has opened it. */
     private volatile @Nullable RaftDirectorySyncer directorySyncer;
+    /** Null until Ratis has opened its directory. */
+    private volatile @Nullable RaftWatermark watermark;
+
+    /** The last index of the newest segment that could not be read; -1 for none. */
+    private final AtomicLong unreadableIndex = new AtomicLong(-1);
+
     /** Confined to the apply thread. */
     private long bytesSinceCheckpoint;
 
@@ -119,6 +135,11 @@ final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
         super.initialize(server, group, storage);
+        closeWatermark();
+        // Before the directory syncer, which makes the name of this file durable.
+        RaftWatermark opened = new RaftWatermark(storage.getStorageDir().getRoot().toPath());
+        opened.startSyncing(roleListener::onFailure);
+        watermark = opened;
         directorySyncer = new RaftDirectorySyncer(
                 files, storage.getStorageDir().getCurrentDir().toPath(), System::nanoTime);
         AppliedIndex appliedIndex = checkpointed;
@@ -143,7 +164,7 @@ final class RaftStateMachine extends BaseStateMachine {
     }
 
     /** Makes the last vote and the names of the files durable, or stops this member. */
-    void syncDirectory() {
+    private void syncDirectory() {
         RaftDirectorySyncer open = directorySyncer;
         try {
             if (open != null) {
@@ -153,6 +174,63 @@ final class RaftStateMachine extends BaseStateMachine {
             roleListener.onFailure(failed);
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /** Makes the term and the vote durable, and records them. Must be called before another member relies on them. */
+    void recordVote() {
+        update(open -> {
+            // Read first, because the sync does not cover a later vote.
+            RaftStorageMetadata vote = division().getRaftLog().loadMetadata();
+            syncDirectory();
+            open.recordVote(vote);
+        });
+    }
+
+    /** Must be called before this member acknowledges durable entries in a term, to the leader or to a client. */
+    void recordAcknowledged(long term, long index) {
+        update(open -> {
+            if (term > open.term()) {
+                recordVote();
+            }
+            open.advance(term, index);
+        });
+    }
+
+    /** Called before Ratis removes the uncommitted entries from this index on. */
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+        update(open -> open.truncate(division().getInfo().getCurrentTerm(), index));
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Updates the watermark, or stops this member. */
+    private void update(WatermarkUpdate update) {
+        RaftWatermark open = watermark;
+        try {
+            if (open != null) {
+                update.apply(open);
+            }
+        } catch (IOException failed) {
+            roleListener.onFailure(failed);
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Called when the server has closed. Ratis closes the state machine earlier, while it can still acknowledge entries. */
+    void closeWatermark() throws IOException {
+        RaftWatermark open = watermark;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /** Purges the log up to the end of a damaged segment, once the data has its entries. A follower that needs them gets a full sync. */
+    void purgeUnreadable(long index, IOException cause) {
+        long end = RaftLogSegment.endOfSegment(RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT), index);
+        if (unreadableIndex.getAndAccumulate(end, Math::max) < end) {
+            LOG.error("entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
+        }
+        checkpoints.execute(this::checkpointAndPurge);
     }
 
     /** Returns no index, because Ratis would delete all entries up to it. */
@@ -170,14 +248,15 @@ final class RaftStateMachine extends BaseStateMachine {
                 return;
             }
             RaftServer.Division member = division();
-            long purgeIndex = Math.min(
-                    durableIndex,
-                    RaftLogRetention.purgeIndex(
+            long unneededIndex = RaftLogRetention.purgeIndex(
                             directory.resolve(AppliedIndex.RAFT_DIRECTORY),
                             member.getRaftConf().getAllPeers(),
                             member.getCommitInfos(),
-                            log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE)));
+                            log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
+            long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableIndex.get()));
             if (purgeIndex >= 0) {
+                // Without its entry, only the watermark can verify the stored configuration.
+                update(RaftWatermark::sync);
                 // Ratis logs a failure, and the next call deletes these too.
                 var _ = member.getRaftLog().purge(purgeIndex);
             }
@@ -234,6 +313,10 @@ final class RaftStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
+        if (leads) {
+            // A leader commits only what is on its own disk.
+            recordAcknowledged(entry.getTerm(), entry.getIndex());
+        }
         try {
             if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
                 applied = new AppliedIndex(entry.getTerm(), entry.getIndex(), log.term(), log.number(), log.reached());
@@ -289,6 +372,10 @@ final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         group.setMembers(ProtoUtils.toRaftPeers(members.getPeersList()));
+        // Ratis has just stored this entry in a file of its own.
+        LogEntryProto entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index).setConfigurationEntry(members).build();
+        syncDirectory();
+        update(open -> open.recordConfiguration(entry.toByteArray()));
     }
 
     /** Called when the others do not count this server as a member any more. */
@@ -322,7 +409,7 @@ final class RaftStateMachine extends BaseStateMachine {
         boolean self = leader != null && leader.equals(getId());
         if (self) {
             // It has voted for itself, and has sent no entry yet.
-            syncDirectory();
+            recordVote();
             LeaderStallWatchdog.watch(division());
         } else if (leads) {
             roleListener.onStepDown();

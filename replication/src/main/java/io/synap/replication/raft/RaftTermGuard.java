@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -48,8 +49,18 @@ final class RaftTermGuard {
         /** False rejects the vote or pre-vote. */
         boolean allowsVote(RequestVoteRequestProto request) throws IOException;
 
+        /** Sees the reply to a vote or pre-vote request of this member. False turns it into a rejection. */
+        default boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply) throws IOException {
+            return true;
+        }
+
         /** The leader of this term asks this member to take over. */
         default void beforeTransfer(long term) {}
+    }
+
+    /** The transport whose vote replies the listeners see. */
+    interface GuardedTransport extends GrpcServices {
+        GrpcServices unguarded();
     }
 
     @FunctionalInterface
@@ -106,6 +117,30 @@ final class RaftTermGuard {
                 Proxy.newProxyInstance(RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, handler);
     }
 
+    /** The transport as the server must call it. */
+    GrpcServices around(GrpcServices transport) {
+        InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
+            case "requestVote" -> askForVote(transport, (RequestVoteRequestProto) arguments[0]);
+            case "unguarded" -> transport;
+            default -> delegate(transport, method, arguments);
+        };
+        return (GrpcServices) Proxy.newProxyInstance(
+                GuardedTransport.class.getClassLoader(), new Class<?>[] {GuardedTransport.class}, handler);
+    }
+
+    private RequestVoteReplyProto askForVote(GrpcServices transport, RequestVoteRequestProto request)
+            throws IOException {
+        RequestVoteReplyProto reply = transport.requestVote(request);
+        for (Listener each : listeners) {
+            if (!each.countsVote(request, reply)) {
+                return reply.toBuilder()
+                        .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
+                        .build();
+            }
+        }
+        return reply;
+    }
+
     private StartLeaderElectionReplyProto takeOver(RaftServer server, StartLeaderElectionRequestProto request)
             throws IOException {
         listeners.forEach(
@@ -119,9 +154,9 @@ final class RaftTermGuard {
         return locked(() -> server.startLeaderElection(request));
     }
 
-    private static Object delegate(RaftServer server, Method method, Object[] arguments) throws Throwable {
+    private static Object delegate(Object target, Method method, Object[] arguments) throws Throwable {
         try {
-            return method.invoke(server, arguments);
+            return method.invoke(target, arguments);
         } catch (InvocationTargetException failed) {
             throw failed.getTargetException();
         }

@@ -28,7 +28,7 @@ final class RaftTransport implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public GrpcServices newRaftServerRpc(RaftServer server) {
-                return super.newRaftServerRpc(guard.around(server));
+                return guard.around(super.newRaftServerRpc(guard.around(server)));
             }
 
             @Override

@@ -148,7 +148,7 @@ public final class ReplicationSender implements Closeable {
         } catch (WalTrimmedException trimmed) {
             return tooSlow();
         } catch (CorruptDataException damaged) {
-            LOG.error("the log cannot be read for a replica, which receives a copy instead: {}", damaged.describe());
+            LOG.error("a file cannot be read for a replica, which receives a fresh snapshot instead: {}", damaged.describe());
             replicas.requireFullSync(Objects.requireNonNull(replica).name);
             // The log after that full sync must not begin before the damage.
             source.log().requestSegment();

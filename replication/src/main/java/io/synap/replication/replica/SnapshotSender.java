@@ -1,6 +1,7 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.log.WalPosition;
@@ -8,6 +9,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -112,7 +114,7 @@ final class SnapshotSender implements Closeable {
         }
         int length = (int) open.read(sent, buffer.address(), Math.min(CHUNK_BYTES, bytes - sent));
         if (length <= 0) {
-            throw new IOException("the snapshot ends before its size");
+            throw new CorruptDataException(Objects.requireNonNull(opened).path(source.directory()), sent, "the snapshot ends before its size");
         }
         sent += length;
         return RawMemory.toArray(buffer.address(), length);

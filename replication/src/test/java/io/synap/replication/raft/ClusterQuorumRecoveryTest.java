@@ -140,6 +140,16 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
+    void aTailThatLacksAnAcknowledgedEntryIsReported() throws IOException {
+        Path survivor = survivor("a");
+        RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), RaftWatermark.State.UNKNOWN.withIndex(5));
+
+        BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
+
+        assertThat(report.warnings()).last().asString().contains("has acknowledged entry 5");
+    }
+
+    @Test
     void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
         Path survivor = survivor("a");
         Path file = RaftLogSegment.after(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)

@@ -8,7 +8,6 @@ import io.synap.replication.TestOperations;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalOptions;
@@ -57,7 +56,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
     InProcessRaftMember(List<ClusterMember> members, String name, Path folder) throws IOException {
         this.name = name;
         node = new TestNode(folder.resolve(name), watchedFiles(), TestNode.options(FsyncPolicy.OS), 1);
-        log = new ReplicatedLog(node.log(), LOG, ShardSequenceVector.ZERO, 0);
+        log = new ReplicatedLog(node.log(), LOG, node.persistence().recovery().sequences(), 0);
         log.onStepDown(deposed::complete);
         consensus = RaftNode.start(
                 new RaftGroupClient(members, null),

@@ -7,6 +7,7 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.assertj.core.api.ThrowingConsumer;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,13 @@ final class MemberStateMachineTest {
         assertThat(in(State.EMPTY).needsFullSync("own")).isTrue();
         member.startCatchUp(() -> {});
         member.promote();
+        assertThat(in(State.SYNCED).needsFullSync("own")).isTrue();
+    }
+
+    @Test
+    void aDamagedMarkerRepeatsTheFullSync() throws IOException {
+        Files.createFile(folder.resolve("SYNCED"));
+
         assertThat(in(State.SYNCED).needsFullSync("own")).isTrue();
     }
 

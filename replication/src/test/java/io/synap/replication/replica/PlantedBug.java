@@ -8,7 +8,7 @@ enum PlantedBug {
     /** Primaries believe that a replica which went on past a branch has nothing else than they have. */
     WRONG_BRANCH_CHECK("has lost a write|has other content|cannot apply"),
     /** Snapshots do not contain the events that consumers of groups hold. */
-    SNAPSHOT_WITHOUT_LEASES("has other content"),
+    SNAPSHOT_WITHOUT_LEASES("has other content|the log does not match the state"),
     /** The lag is that of what was sent, not of what was confirmed. */
     LAG_FROM_WRONG_COUNTER("lags by"),
     /** Replicas execute requests again, at a time of their own, instead of what was executed. */

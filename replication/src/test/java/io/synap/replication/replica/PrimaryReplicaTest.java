@@ -16,6 +16,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PrimaryReplicaTest {
     private static byte[] text(int number) {
@@ -327,6 +329,45 @@ class PrimaryReplicaTest {
             Path snapshot =
                     pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
             pair.primaryFiles.flip(snapshot, pair.primaryFiles.content(snapshot).length * 4L);
+
+            pair.runUntil(() -> pair.shown && pair.isSame());
+
+            assertThat(pair.copies).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aTruncatedSnapshotIsReplacedByAFreshOne() throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(17)) {
+            pair.primary.set(1, "first", new byte[5_000]);
+            Path snapshot = pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
+            try (var file = pair.primaryFiles.open(snapshot)) {
+                file.setSize(file.size() / 2);
+            }
+
+            pair.runUntil(() -> pair.shown && pair.isSame());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTruncatedOrMissingSegmentLeadsToAFullSync(boolean missing) throws IOException {
+        try (ReplicaPair pair = new ReplicaPair(12)) {
+            pair.primary.set(1, "first", text(1));
+            pair.runUntil(() -> pair.shown && pair.isSame());
+            pair.cut();
+            for (int i = 0; i < 100; i++) {
+                pair.primary.set(1, "key" + i, new byte[500]);
+            }
+            assertThat(pair.primary.awaitSynced(pair.primary.log().appended())).isTrue();
+            WalPosition end = pair.primary.log().storedEnd();
+            if (missing) {
+                pair.primaryFiles.delete(WalSegmentNames.path(TestNode.DIRECTORY, end.segment() - 1));
+            } else {
+                try (var file = pair.primaryFiles.open(WalSegmentNames.path(TestNode.DIRECTORY, end.segment()))) {
+                    file.setSize(end.offset() - 300);
+                }
+            }
 
             pair.runUntil(() -> pair.shown && pair.isSame());
 

@@ -85,6 +85,18 @@ class ClusterRepairTest {
     }
 
     @Test
+    @Tag("nightly")
+    void aServerWithADamagedFirstFullSyncRepeatsIt() throws IOException {
+        members.wipe(AWAY);
+        Files.createFile(Files.createDirectories(members.data(AWAY).resolve("incoming")).resolve("COMPLETE"));
+        Files.createFile(members.data(AWAY).resolve("REPLICA"));
+
+        members.start(AWAY);
+
+        assertTakesPart();
+    }
+
+    @Test
     void damagedDataStaysWhileTheOthersAreAway() throws IOException {
         members.get(AWAY + 1).kill();
         members.get(AWAY + 2).kill();

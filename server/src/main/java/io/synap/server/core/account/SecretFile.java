@@ -2,6 +2,7 @@ package io.synap.server.core.account;
 
 import io.synap.protocol.file.DurableRename;
 import io.synap.protocol.text.TextEncoding;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -11,9 +12,12 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A file whose only content is a secret, such as a secret of Docker or Kubernetes. No state. */
 public final class SecretFile {
+    private static final Logger LOG = LoggerFactory.getLogger(SecretFile.class);
     private static final int RANDOM_BYTES = 32;
     private static final int BYTES_MAX = 4096;
 
@@ -38,19 +42,36 @@ public final class SecretFile {
      * @throws IOException if the secret has too few characters
      */
     public static String checked(String content, int charsMin, String source) throws IOException {
-        String secret = content.replaceFirst("\\r?\\n?$", "");
+        String secret = withoutLineEnd(content);
         if (secret.length() < charsMin) {
             throw new IOException("the secret in " + source + " has less than " + charsMin + " characters");
         }
         return secret;
     }
 
-    /** Reads the secret of a file, which is first created with a random one if it does not exist. */
+    /** Reads the secret of a file, which is first created with a random one if it does not exist or is damaged. */
     public static String readOrCreate(Path file, int charsMin, SecureRandom random) throws IOException {
         if (!Files.exists(file)) {
             write(file, random(random));
+        } else if (Files.isReadable(file) && isDamaged(file, charsMin)) {
+            LOG.warn("the secret in {} is damaged or has less than {} characters, and is replaced", file, charsMin);
+            write(file, random(random));
         }
         return read(file, charsMin);
+    }
+
+    /** A zeroed file would be a secret that everybody can guess. */
+    private static boolean isDamaged(Path file, int charsMin) throws IOException {
+        try {
+            String secret = withoutLineEnd(TextEncoding.readSecret(file, BYTES_MAX));
+            return secret.length() < charsMin || secret.indexOf(0) >= 0;
+        } catch (CharConversionException _) {
+            return true;
+        }
+    }
+
+    private static String withoutLineEnd(String content) {
+        return content.replaceFirst("\\r?\\n?$", "");
     }
 
     /** Replaces the file atomically. Only its owner can read it. */

@@ -1,0 +1,112 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.FileErrors;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.segment.WalSegmentNames;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A file with the position up to which the log was synced. Thread-safe. Damage to the end of a segment also removes the marks in it, so
+ * only another file can tell that damage from a torn write.
+ *
+ * <p>It is written after each fsync of the log, and is never synced itself. So it is exact after a crash of the process, and a lower bound
+ * after a power cut.
+ */
+public final class WalWatermark implements Closeable {
+    /** The name of the file. */
+    public static final String NAME = "LOG_END";
+
+    private static final Logger LOG = LoggerFactory.getLogger(WalWatermark.class);
+    private static final int OFFSET_AT = 8;
+    private static final int SALT_AT = 16;
+    private static final int CHECKSUM_AT = 20;
+    private static final int BYTES = 24;
+
+    private final FileStore files;
+    private final Path path;
+
+    // Guarded by this.
+    private final FileIoBuffer buffer = new FileIoBuffer(BYTES);
+    private @Nullable FileHandle file;
+
+    WalWatermark(FileStore files, Path directory) {
+        this.files = files;
+        this.path = directory.resolve(NAME);
+    }
+
+    /** The stored position; the start of the log if the file is missing, is damaged, or belongs to a log that was replaced. */
+    static WalPosition read(FileStore files, Path directory) throws IOException {
+        if (!files.exists(directory.resolve(NAME))) {
+            return WalPosition.START;
+        }
+        try (FileHandle stored = files.openForReading(directory.resolve(NAME));
+                FileIoBuffer content = new FileIoBuffer(BYTES)) {
+            long at = content.address();
+            if (stored.read(0, at, BYTES) < BYTES
+                    || content.checksum().of(at, CHECKSUM_AT) != RawMemory.getInt(at + CHECKSUM_AT)) {
+                return WalPosition.START;
+            }
+            WalPosition synced = new WalPosition(RawMemory.getLong(at), RawMemory.getLong(at + OFFSET_AT));
+            return hasSegment(files, directory, synced.segment(), RawMemory.getInt(at + SALT_AT))
+                    ? synced
+                    : WalPosition.START;
+        }
+    }
+
+    private static boolean hasSegment(FileStore files, Path directory, long number, int salt) throws IOException {
+        if (!files.exists(WalSegmentNames.path(directory, number))) {
+            return false;
+        }
+        try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
+            return reader.header().salt() == salt;
+        } catch (CorruptDataException _) {
+            // The scan reports a damaged header if it needs the segment.
+            return false;
+        }
+    }
+
+    /** Accepts a log that a repair has shortened, durably. */
+    public static void delete(FileStore files, Path directory) throws IOException {
+        if (files.exists(directory.resolve(NAME))) {
+            files.delete(directory.resolve(NAME));
+            files.syncDirectory(directory);
+        }
+    }
+
+    /** @param salt that of the position's segment */
+    synchronized void write(WalPosition synced, int salt) throws IOException {
+        long at = buffer.address();
+        RawMemory.putLong(at, synced.segment());
+        RawMemory.putLong(at + OFFSET_AT, synced.offset());
+        RawMemory.putInt(at + SALT_AT, salt);
+        RawMemory.putInt(at + CHECKSUM_AT, buffer.checksum().of(at, CHECKSUM_AT));
+        try {
+            if (file == null) {
+                file = files.exists(path) ? files.open(path) : files.create(path);
+            }
+            file.write(0, at, BYTES);
+        } catch (IOException failed) {
+            if (!FileErrors.isFull(failed)) {
+                throw failed;
+            }
+            // The log has reserved its space, and must still take removals.
+            LOG.debug("{} keeps an earlier position, because the disk is full", path, failed);
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        try (FileHandle _ = file) {
+            buffer.close();
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.synap.replication.raft;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records what the files of Ratis must contain, so that {@link RaftStorageCheck} notices a loss that leaves no trace in them. Thread-safe.
+ *
+ * <p>A fact is written after it has become durable and before it is acknowledged, but the file is synced only once per second. So it is
+ * exact after a crash of the process, and a lower bound after a power cut. It never claims more than the disk had (decision 103).
+ */
+final class RaftWatermark implements Closeable {
+    /**
+     * The content of the file.
+     *
+     * @param index the last entry that is known to be durable; -1 for none
+     * @param term the last term that is known to be durable
+     * @param vote the checksum of the member that got the vote in this term; 0 for none
+     * @param configuration the checksum of the stored configuration entry; 0 if it is not known
+     */
+    record State(long index, long term, int vote, int configuration) {
+        static final State UNKNOWN = new State(-1, 0, 0, 0);
+
+        State withIndex(long last) {
+            return new State(last, term, vote, configuration);
+        }
+
+        State withVote(RaftStorageMetadata stored) {
+            byte[] member = stored.getVotedFor().toByteString().toByteArray();
+            return new State(index, stored.getTerm(), checksum(member), configuration);
+        }
+
+        State withConfiguration(byte[] entry) {
+            return new State(index, term, vote, checksum(entry));
+        }
+    }
+
+    static final String NAME = "ACKNOWLEDGED";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftWatermark.class);
+    private static final int CONTENT_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
+    private static final int BYTES = CONTENT_BYTES + Integer.BYTES;
+    private static final long SYNC_SECONDS = 1;
+
+    /** Not a channel, which an interrupt of any writer would close. */
+    private final RandomAccessFile file;
+
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    /** Held during an fsync, for which the writers do not wait. It is taken before the monitor of this object. */
+    private final Object syncLock = new Object();
+
+    /** Guarded by the sync lock. */
+    private State synced = State.UNKNOWN;
+
+    // Written under the monitor of this object.
+    private volatile State state;
+    private long truncationTerm;
+
+    /** Opens or creates the file in the storage directory of a Raft group. */
+    RaftWatermark(Path folder) throws IOException {
+        state = read(folder);
+        file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw");
+    }
+
+    /** A file that is missing or damaged claims nothing. Earlier versions wrote none. */
+    static State read(Path folder) throws IOException {
+        Path path = folder.resolve(NAME);
+        if (!Files.exists(path) || Files.size(path) == 0) {
+            return State.UNKNOWN;
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(Files.readAllBytes(path), BYTES));
+        State stored = new State(bytes.getLong(), bytes.getLong(), bytes.getInt(), bytes.getInt());
+        if (!Arrays.equals(encode(stored), bytes.array())) {
+            LOG.warn("{} is damaged, and is written again", path);
+            return State.UNKNOWN;
+        }
+        return stored;
+    }
+
+    /** Replaces the content durably, while Ratis does not run. */
+    static void store(Path folder, State state) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw")) {
+            file.write(encode(state));
+            file.getFD().sync();
+        }
+    }
+
+    /** Syncs the file in the background until it is closed. */
+    void startSyncing(Consumer<Throwable> onFailure) {
+        Thread.ofPlatform().name("synap-raft-watermark").daemon().start(() -> {
+            try {
+                while (!closed.await(SYNC_SECONDS, TimeUnit.SECONDS)) {
+                    sync();
+                }
+            } catch (IOException | InterruptedException failed) {
+                onFailure.accept(failed);
+            }
+        });
+    }
+
+    long term() {
+        return state.term();
+    }
+
+    /** The entries up to this index are durable, and match the log of the leader of this term. */
+    synchronized void advance(long term, long index) throws IOException {
+        // A late reply to an earlier leader can be about entries that were truncated meanwhile.
+        if (term >= truncationTerm && index > state.index()) {
+            write(state.withIndex(index));
+        }
+    }
+
+    /** Must return before the leader of this term removes the entries from this index on. */
+    void truncate(long term, long index) throws IOException {
+        synchronized (this) {
+            truncationTerm = term;
+            if (index > state.index()) {
+                return;
+            }
+            write(state.withIndex(index - 1));
+        }
+        sync();
+    }
+
+    synchronized void recordVote(RaftStorageMetadata durable) throws IOException {
+        write(state.withVote(durable));
+    }
+
+    synchronized void recordConfiguration(byte[] durableEntry) throws IOException {
+        write(state.withConfiguration(durableEntry));
+    }
+
+    private void write(State next) throws IOException {
+        if (closed.getCount() > 0) {
+            file.seek(0);
+            file.write(encode(next));
+            state = next;
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // The disk can have a third state that was written between two equal ones.
+    void sync() throws IOException {
+        synchronized (syncLock) {
+            State written = state;
+            if (closed.getCount() > 0 && written != synced) {
+                file.getFD().sync();
+                synced = written;
+            }
+        }
+    }
+
+    private static byte[] encode(State state) {
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES)
+                .putLong(state.index())
+                .putLong(state.term())
+                .putInt(state.vote())
+                .putInt(state.configuration());
+        return bytes.putInt(checksum(Arrays.copyOf(bytes.array(), CONTENT_BYTES))).array();
+    }
+
+    /** It is 0 for no bytes. */
+    private static int checksum(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+
+    @Override
+    public void close() throws IOException {
+        synchronized (syncLock) {
+            synchronized (this) {
+                try (file) {
+                    sync();
+                } finally {
+                    closed.countDown();
+                }
+            }
+        }
+    }
+}

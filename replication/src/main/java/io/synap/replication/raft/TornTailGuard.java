@@ -1,0 +1,145 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restricts the vote of a member that has removed an incomplete end of its log. Thread-safe.
+ *
+ * <p>After a power cut, the member cannot tell a torn write from damage to its last acknowledged entries (Alagappan et al.,
+ * "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). If these entries were committed, another voter has them. So the member
+ * votes only for a candidate whose log is at least as up to date as that of every other voter, and applies the same rule to itself. It
+ * learns their last entries from the pre-votes. The restriction survives restarts, and ends when the member has caught up with a leader
+ * or has the most up-to-date log.
+ */
+final class TornTailGuard implements RaftTermGuard.Listener {
+    static final String NAME = "TORN";
+
+    private static final Logger LOG = LoggerFactory.getLogger(TornTailGuard.class);
+
+    private final Path marker;
+    private final RaftServer server;
+    private final RaftGroupId id;
+    private volatile boolean isRestricted;
+
+    /** The last entry of each other voter, as heard since the start. Guarded by this. */
+    private final Map<RaftPeerId, TermIndex> lastEntries = new HashMap<>();
+
+    /** The term of the latest leader, and the highest index in its first append. Guarded by this. */
+    private TermIndex target = TermIndex.valueOf(0, 0);
+
+    /** @param folder the storage directory of the Raft group */
+    TornTailGuard(Path folder, RaftServer server, RaftGroupId id) {
+        this.marker = folder.resolve(NAME);
+        this.server = server;
+        this.id = id;
+        this.isRestricted = Files.exists(marker);
+    }
+
+    /** Must be called before the end of the log is removed. */
+    static void mark(FileStore files, Path folder) throws IOException {
+        ChecksummedTextFile.write(files, folder, NAME, "synap-torn 1\n");
+    }
+
+    /** Called when Ratis has loaded the configuration. The only voter of a group has nobody to wait for. */
+    synchronized void onStarted() throws IOException {
+        if (!isRestricted) {
+            return;
+        }
+        var voters = server.getDivision(id).getRaftConf();
+        if (voters.getAllPeers().size() == 1 && voters.getPeer(server.getId()) != null) {
+            lift();
+        } else {
+            LOG.warn(
+                    "the end of the Raft log was incomplete, so this server votes only when all voters answer, or when it"
+                            + " has caught up with a leader. If a voter is lost and none leads, stop this server and"
+                            + " delete {}; that can lose the last acknowledged writes if this disk is faulty",
+                    marker);
+        }
+    }
+
+    @Override
+    public void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException {
+        if (isRestricted
+                && member.getInfo().getLifeCycleState().isRunning()
+                && request.getLeaderTerm() >= member.getInfo().getCurrentTerm()) {
+            liftIfCaughtUp(member.getRaftLog(), request);
+        }
+    }
+
+    private synchronized void liftIfCaughtUp(RaftLog log, AppendEntriesRequestProto request) throws IOException {
+        if (request.getLeaderTerm() > target.getTerm()) {
+            // The leader can still count an earlier acknowledgement for the entries that it has sent.
+            long sent = request.getPreviousLog().getIndex() + request.getEntriesCount();
+            target = TermIndex.valueOf(request.getLeaderTerm(), Math.max(sent, request.getLeaderCommit()));
+        }
+        // The commit index of a leader covers the earlier terms only when it is in its own term.
+        long commitIndex = log.getLastCommittedIndex();
+        TermIndex committed = commitIndex < 0 ? null : log.getTermIndex(commitIndex);
+        if (committed != null && committed.compareTo(target) >= 0) {
+            lift();
+        }
+    }
+
+    @Override
+    public synchronized boolean allowsVote(RequestVoteRequestProto request) throws IOException {
+        // The pre-vote with which EarlyElection opens a connection says nothing about the sender's log.
+        boolean isProbe = !request.hasCandidateLastEntry() && request.getServerRequest().getCallId() == 0;
+        if (!isRestricted || isProbe) {
+            return !isRestricted;
+        }
+        TermIndex last = TermIndex.valueOf(request.getCandidateLastEntry());
+        hear(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()), last);
+        return isMostUpToDate(last);
+    }
+
+    @Override
+    public synchronized boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply)
+            throws IOException {
+        if (isRestricted && reply.hasLastEntry()) {
+            hear(RaftPeerId.valueOf(request.getServerRequest().getReplyId()), TermIndex.valueOf(reply.getLastEntry()));
+        }
+        if (isRestricted && isMostUpToDate(TermIndex.valueOf(request.getCandidateLastEntry()))) {
+            lift();
+        }
+        return !isRestricted;
+    }
+
+    private void hear(RaftPeerId member, TermIndex last) throws IOException {
+        if (server.getDivision(id).getRaftConf().getPeer(member) != null) {
+            lastEntries.put(member, last);
+        }
+    }
+
+    private boolean isMostUpToDate(TermIndex candidate) throws IOException {
+        return server.getDivision(id).getRaftConf().getAllPeers().stream()
+                .map(RaftPeer::getId)
+                .filter(voter -> !voter.equals(server.getId()))
+                .map(lastEntries::get)
+                .allMatch(last -> last != null && last.compareTo(candidate) <= 0);
+    }
+
+    /** The directory is not synced: a marker that returns after a power cut loses nothing. */
+    private void lift() throws IOException {
+        if (Files.deleteIfExists(marker)) {
+            LOG.info("the incomplete end of the Raft log no longer restricts the vote of this server");
+        }
+        isRestricted = false;
+    }
+}
