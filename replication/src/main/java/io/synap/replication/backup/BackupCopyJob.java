@@ -14,6 +14,7 @@ import io.synap.replication.files.FileErrors;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalWatermark;
 import io.synap.replication.raft.FeatureLevelFile;
 import io.synap.replication.segment.LiveWalSegment;
 import io.synap.replication.segment.WalSegmentNames;
@@ -288,6 +289,7 @@ final class BackupCopyJob {
     private static boolean isCopied(String name) {
         return WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name)
+                || name.equals(WalWatermark.NAME)
                 || EXTRA_FILES.contains(name)
                 || name.startsWith(BackupInventoryFile.NAME)
                 || name.startsWith(ManifestFile.NAME);

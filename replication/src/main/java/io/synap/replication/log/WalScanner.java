@@ -55,7 +55,8 @@ public final class WalScanner {
         if (ending == null) {
             ending = end();
         }
-        if (!(ending instanceof WalEndState.Broken) && WalWatermark.read(files, directory).isAfter(end)) {
+        if (!(ending instanceof WalEndState.Broken)
+                && WalWatermark.read(files, directory).isAfter(end)) {
             ending = shortened(ending);
         }
         return new WalScanResult(

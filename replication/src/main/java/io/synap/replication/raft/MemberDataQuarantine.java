@@ -67,8 +67,10 @@ public final class MemberDataQuarantine {
         }
         if (!awaitOtherLeader(group, self)) {
             if (failure instanceof CorruptDataException) {
-                LOG.error("a file of this member is damaged, and the others have no leader. Start this server again when"
-                        + " they have one, and it copies their data. If they are lost, run './synap cluster recover'");
+                LOG.error(
+                        "a file of this member is damaged, and the others have no leader. Start this server again when"
+                                + " they have one, and it copies their data. If they are lost, run './synap cluster"
+                                + " recover'");
             }
             if (failure instanceof IOException) {
                 return false;
@@ -90,8 +92,12 @@ public final class MemberDataQuarantine {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             // In this order: without its votes the member joins as a new one, and without a manifest the rest is
             // damaged.
-            List<String> names = new ArrayList<>(
-                    List.of(AppliedIndex.RAFT_DIRECTORY, FullSyncReceiver.FOLDER, ManifestFile.NAME, AppliedIndex.NAME, ReplicaOfState.NAME));
+            List<String> names = new ArrayList<>(List.of(
+                    AppliedIndex.RAFT_DIRECTORY,
+                    FullSyncReceiver.FOLDER,
+                    ManifestFile.NAME,
+                    AppliedIndex.NAME,
+                    ReplicaOfState.NAME));
             names.addAll(files.list(directory).stream()
                     .filter(FullSyncReceiver::isData)
                     .toList());

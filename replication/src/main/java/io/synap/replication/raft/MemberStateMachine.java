@@ -156,7 +156,8 @@ final class MemberStateMachine {
     private boolean isSyncedWith(String clusterId) throws IOException {
         Path marker = directory.resolve(SYNCED_WITH);
         try {
-            return files.exists(marker) && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId));
+            return files.exists(marker)
+                    && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId));
         } catch (CorruptDataException damaged) {
             LOG.warn("the full sync is repeated, because its marker is damaged: {}", damaged.describe());
             return false;

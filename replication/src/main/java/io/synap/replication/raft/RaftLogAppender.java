@@ -25,7 +25,8 @@ final class RaftLogAppender extends GrpcLogAppender {
     /** The time for the clients of a committed entry to send their next write, whose entry carries the commit index. */
     private static final long COMMIT_DELAY_MILLIS = 1;
 
-    private static final long APPEND_BYTES_MAX = SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX).getSize();
+    private static final long APPEND_BYTES_MAX =
+            SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX).getSize();
 
     private final BooleanSupplier hasUnproposedRecords;
     private final AwaitForSignal signal = new LatchedSignal();
@@ -45,7 +46,8 @@ final class RaftLogAppender extends GrpcLogAppender {
     /** Ratis would cast the transport of the server, which is a proxy of {@link RaftTermGuard}. */
     @Override
     public GrpcServicesImpl getServerRpc() {
-        return (GrpcServicesImpl) ((RaftTermGuard.GuardedTransport) getServer().getRaftServer().getServerRpc()).unguarded();
+        return (GrpcServicesImpl)
+                ((RaftTermGuard.GuardedTransport) getServer().getRaftServer().getServerRpc()).unguarded();
     }
 
     /** After a failed read, Ratis only starts another appender, which would fail at the same entry forever. */

@@ -101,7 +101,8 @@ public final class RaftLogTail {
         RaftGroupId id = RaftNode.clusterIdOf(files, directory);
         if (id != null) {
             Path folder = RaftNode.folder(directory, id);
-            RaftStorageCheck.ensureReaches(folder, index, RaftWatermark.read(folder).index());
+            RaftStorageCheck.ensureReaches(
+                    folder, index, RaftWatermark.read(folder).index());
         }
     }
 

@@ -150,7 +150,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     private void startServer(
-            Path directory, @Nullable RaftGroupId id, long lastIndex, State initial, ClusterMember self, RoleListener roleListener)
+            Path directory,
+            @Nullable RaftGroupId id,
+            long lastIndex,
+            State initial,
+            ClusterMember self,
+            RoleListener roleListener)
             throws IOException {
         try {
             if (id == null) {

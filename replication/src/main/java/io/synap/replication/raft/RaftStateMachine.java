@@ -137,7 +137,8 @@ final class RaftStateMachine extends BaseStateMachine {
         super.initialize(server, group, storage);
         closeWatermark();
         // Before the directory syncer, which makes the name of this file durable.
-        RaftWatermark opened = new RaftWatermark(storage.getStorageDir().getRoot().toPath());
+        RaftWatermark opened =
+                new RaftWatermark(storage.getStorageDir().getRoot().toPath());
         opened.startSyncing(roleListener::onFailure);
         watermark = opened;
         directorySyncer = new RaftDirectorySyncer(
@@ -226,9 +227,11 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** Purges the log up to the end of a damaged segment, once the data has its entries. A follower that needs them gets a full sync. */
     void purgeUnreadable(long index, IOException cause) {
-        long end = RaftLogSegment.endOfSegment(RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT), index);
+        long end = RaftLogSegment.endOfSegment(
+                RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT), index);
         if (unreadableIndex.getAndAccumulate(end, Math::max) < end) {
-            LOG.error("entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
+            LOG.error(
+                    "entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
         }
         checkpoints.execute(this::checkpointAndPurge);
     }
@@ -249,10 +252,10 @@ final class RaftStateMachine extends BaseStateMachine {
             }
             RaftServer.Division member = division();
             long unneededIndex = RaftLogRetention.purgeIndex(
-                            directory.resolve(AppliedIndex.RAFT_DIRECTORY),
-                            member.getRaftConf().getAllPeers(),
-                            member.getCommitInfos(),
-                            log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
+                    directory.resolve(AppliedIndex.RAFT_DIRECTORY),
+                    member.getRaftConf().getAllPeers(),
+                    member.getCommitInfos(),
+                    log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
             long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableIndex.get()));
             if (purgeIndex >= 0) {
                 // Without its entry, only the watermark can verify the stored configuration.
@@ -373,7 +376,11 @@ final class RaftStateMachine extends BaseStateMachine {
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         group.setMembers(ProtoUtils.toRaftPeers(members.getPeersList()));
         // Ratis has just stored this entry in a file of its own.
-        LogEntryProto entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index).setConfigurationEntry(members).build();
+        LogEntryProto entry = LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(index)
+                .setConfigurationEntry(members)
+                .build();
         syncDirectory();
         update(open -> open.recordConfiguration(entry.toByteArray()));
     }

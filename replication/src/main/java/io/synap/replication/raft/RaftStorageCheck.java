@@ -85,7 +85,8 @@ final class RaftStorageCheck {
     /** A later term than the acknowledged one is safe, because the member then votes in no earlier term. */
     private static RaftStorageMetadata verifyVote(Path file, RaftWatermark.State acknowledged) throws IOException {
         RaftStorageMetadata stored = readVote(file);
-        boolean hasOtherVote = acknowledged.vote() != 0 && !acknowledged.withVote(stored).equals(acknowledged);
+        boolean hasOtherVote =
+                acknowledged.vote() != 0 && !acknowledged.withVote(stored).equals(acknowledged);
         if (stored.getTerm() < acknowledged.term() || (stored.getTerm() == acknowledged.term() && hasOtherVote)) {
             throw new CorruptDataException(file, 0, "the file lacks the vote of term " + acknowledged.term());
         }
@@ -122,8 +123,8 @@ final class RaftStorageCheck {
             throw new CorruptDataException(file, 0, "the file is invalid: " + invalid.getMessage());
         }
         // An earlier version, which records no checksum, can have used the directory in a later term.
-        boolean isRecorded = acknowledged.configuration() != 0
-                && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > term);
+        boolean isRecorded =
+                acknowledged.configuration() != 0 && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > term);
         if (entry.getConfigurationEntry().getPeersCount() == 0
                 || (isRecorded
                         && !acknowledged.withConfiguration(content).equals(acknowledged)

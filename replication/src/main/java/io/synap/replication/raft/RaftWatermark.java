@@ -168,7 +168,8 @@ final class RaftWatermark implements Closeable {
                 .putLong(state.term())
                 .putInt(state.vote())
                 .putInt(state.configuration());
-        return bytes.putInt(checksum(Arrays.copyOf(bytes.array(), CONTENT_BYTES))).array();
+        return bytes.putInt(checksum(Arrays.copyOf(bytes.array(), CONTENT_BYTES)))
+                .array();
     }
 
     /** It is 0 for no bytes. */

@@ -67,8 +67,8 @@ final class TornTailGuard implements RaftTermGuard.Listener {
             lift();
         } else {
             LOG.warn(
-                    "the end of the Raft log was incomplete, so this server votes only when all voters answer, or when it"
-                            + " has caught up with a leader. If a voter is lost and none leads, stop this server and"
+                    "the end of the Raft log was incomplete, so this server votes only when all voters answer, or when"
+                            + " it has caught up with a leader. If a voter is lost and none leads, stop this server and"
                             + " delete {}; that can lose the last acknowledged writes if this disk is faulty",
                     marker);
         }
@@ -100,7 +100,8 @@ final class TornTailGuard implements RaftTermGuard.Listener {
     @Override
     public synchronized boolean allowsVote(RequestVoteRequestProto request) throws IOException {
         // The pre-vote with which EarlyElection opens a connection says nothing about the sender's log.
-        boolean isProbe = !request.hasCandidateLastEntry() && request.getServerRequest().getCallId() == 0;
+        boolean isProbe =
+                !request.hasCandidateLastEntry() && request.getServerRequest().getCallId() == 0;
         if (!isRestricted || isProbe) {
             return !isRestricted;
         }

@@ -148,7 +148,9 @@ public final class ReplicationSender implements Closeable {
         } catch (WalTrimmedException trimmed) {
             return tooSlow();
         } catch (CorruptDataException damaged) {
-            LOG.error("a file cannot be read for a replica, which receives a fresh snapshot instead: {}", damaged.describe());
+            LOG.error(
+                    "a file cannot be read for a replica, which receives a fresh snapshot instead: {}",
+                    damaged.describe());
             replicas.requireFullSync(Objects.requireNonNull(replica).name);
             // The log after that full sync must not begin before the damage.
             source.log().requestSegment();

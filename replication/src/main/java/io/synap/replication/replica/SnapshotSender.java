@@ -114,7 +114,8 @@ final class SnapshotSender implements Closeable {
         }
         int length = (int) open.read(sent, buffer.address(), Math.min(CHUNK_BYTES, bytes - sent));
         if (length <= 0) {
-            throw new CorruptDataException(Objects.requireNonNull(opened).path(source.directory()), sent, "the snapshot ends before its size");
+            throw new CorruptDataException(
+                    Objects.requireNonNull(opened).path(source.directory()), sent, "the snapshot ends before its size");
         }
         sent += length;
         return RawMemory.toArray(buffer.address(), length);

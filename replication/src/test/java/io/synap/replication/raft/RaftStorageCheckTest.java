@@ -144,7 +144,8 @@ final class RaftStorageCheckTest {
     void entriesThatAFullSyncHasReplacedAreNotMissed() throws IOException {
         AppliedIndex synced = new AppliedIndex(3, LAST - 1, 0, 0, null);
         for (int start = 0; start < 2; start++) {
-            assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, synced)).isEqualTo(LAST - 1);
+            assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, synced))
+                    .isEqualTo(LAST - 1);
         }
     }
 

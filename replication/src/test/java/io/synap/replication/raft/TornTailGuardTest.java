@@ -40,16 +40,22 @@ final class TornTailGuardTest {
             TornTailGuard.mark(new DiskFileStore(), folder);
             member.guard.setListeners(new TornTailGuard(folder, member.ratis, member.id));
 
-            assertThat(grants(member, RIVAL, 2, KEPT)).as("while the former leader is silent").isFalse();
+            assertThat(grants(member, RIVAL, 2, KEPT))
+                    .as("while the former leader is silent")
+                    .isFalse();
             assertThat(countsVoteOf(rival, member)).isFalse();
             assertThat(grants(member, LEADER, 3, LOST)).isTrue();
-            assertThat(grants(member, RIVAL, 4, KEPT)).as("against a longer log").isFalse();
+            assertThat(grants(member, RIVAL, 4, KEPT))
+                    .as("against a longer log")
+                    .isFalse();
             assertThat(countsVoteOf(rival, member)).isFalse();
 
             TermIndex latest = TermIndex.valueOf(3, 1);
             commit(member, KEPT, 0, new byte[1]);
             commit(member, latest, 0);
-            assertThat(countsVoteOf(rival, member)).as("before a commit in the leader's term").isFalse();
+            assertThat(countsVoteOf(rival, member))
+                    .as("before a commit in the leader's term")
+                    .isFalse();
             commit(member, latest, 1);
             commit(member, latest, 1);
             assertThat(countsVoteOf(rival, member)).isTrue();
@@ -59,20 +65,32 @@ final class TornTailGuardTest {
         }
     }
 
-    private static void commit(ScriptedFollower member, TermIndex previous, long index, byte[]... entries) throws IOException {
+    private static void commit(ScriptedFollower member, TermIndex previous, long index, byte[]... entries)
+            throws IOException {
         member.guarded
-                .appendEntriesAsync(member.append(LEADER, 3, previous, entries).toBuilder().setLeaderCommit(index).build())
+                .appendEntriesAsync(member.append(LEADER, 3, previous, entries).toBuilder()
+                        .setLeaderCommit(index)
+                        .build())
                 .join();
     }
 
-    private static boolean grants(ScriptedFollower member, int candidate, long term, TermIndex last) throws IOException {
-        RequestVoteRequestProto request = member.vote(term, last).toBuilder().setServerRequest(member.header(candidate)).build();
+    private static boolean grants(ScriptedFollower member, int candidate, long term, TermIndex last)
+            throws IOException {
+        RequestVoteRequestProto request = member.vote(term, last).toBuilder()
+                .setServerRequest(member.header(candidate))
+                .build();
         return member.guarded.requestVote(request).getServerReply().getSuccess();
     }
 
     private static boolean countsVoteOf(ScriptedFollower voter, ScriptedFollower candidate) throws IOException {
-        RequestVoteRequestProto request = voter.vote(1, KEPT).toBuilder().setPreVote(true).build();
-        return candidate.ratis.getServerRpc().requestVote(request).getServerReply().getSuccess();
+        RequestVoteRequestProto request =
+                voter.vote(1, KEPT).toBuilder().setPreVote(true).build();
+        return candidate
+                .ratis
+                .getServerRpc()
+                .requestVote(request)
+                .getServerReply()
+                .getSuccess();
     }
 
     @Test
@@ -94,11 +112,14 @@ final class TornTailGuardTest {
                 members.add(new InProcessRaftMember(listed, each.name(), folder));
             }
             awaitTrue(90, () -> members.stream().anyMatch(each -> each.term > 0));
-            InProcessRaftMember leader = members.stream().filter(each -> each.term > 0).findAny().orElseThrow();
+            InProcessRaftMember leader =
+                    members.stream().filter(each -> each.term > 0).findAny().orElseThrow();
             leader.log.becomeLeader(leader.term, leader.consensus);
             leader.write();
             awaitTrue(() -> members.stream().allMatch(each -> each.operations() == operations));
-            List<Path> segments = members.stream().map(each -> Objects.requireNonNull(each.entries)).toList();
+            List<Path> segments = members.stream()
+                    .map(each -> Objects.requireNonNull(each.entries))
+                    .toList();
             awaitTrue(() -> segments.stream().noneMatch(each -> Files.exists(each.resolveSibling(TornTailGuard.NAME))));
             return segments;
         } finally {

@@ -340,7 +340,8 @@ class PrimaryReplicaTest {
     void aTruncatedSnapshotIsReplacedByAFreshOne() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(17)) {
             pair.primary.set(1, "first", new byte[5_000]);
-            Path snapshot = pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
+            Path snapshot =
+                    pair.primary.persistence().snapshots().snapshotNow().join().path(TestNode.DIRECTORY);
             try (var file = pair.primaryFiles.open(snapshot)) {
                 file.setSize(file.size() / 2);
             }

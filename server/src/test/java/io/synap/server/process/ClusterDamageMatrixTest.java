@@ -100,7 +100,8 @@ final class ClusterDamageMatrixTest {
     Stream<DynamicTest> damageOnOneMemberLosesNothing() {
         Pattern selected = Pattern.compile(System.getProperty("synap.cells", ""));
         List<Cell> cells = Stream.of(Row.values())
-                .flatMap(row -> Stream.of(FileDamage.values()).map(damage -> new Cell(row, damage, new CompletableFuture<>())))
+                .flatMap(row ->
+                        Stream.of(FileDamage.values()).map(damage -> new Cell(row, damage, new CompletableFuture<>())))
                 .filter(cell -> selected.matcher(cell.name()).find())
                 .toList();
         assertThat(cells).as("the cells that synap.cells selects").isNotEmpty();
@@ -121,7 +122,8 @@ final class ClusterDamageMatrixTest {
     private void runCells() {
         for (Cell cell = waiting.poll(); cell != null; cell = waiting.poll()) {
             Cell running = cell;
-            try (ClusterProcesses members = new ClusterProcesses(Files.createTempDirectory(folder, "cluster"), "persistence.segment_bytes=4mb")) {
+            try (ClusterProcesses members = new ClusterProcesses(
+                    Files.createTempDirectory(folder, "cluster"), "persistence.segment_bytes=4mb")) {
                 DamagedCluster cluster = new DamagedCluster(members);
                 for (Cell next = cell; next != null; next = waiting.poll()) {
                     running = next;
@@ -172,21 +174,31 @@ final class ClusterDamageMatrixTest {
             }
         }
 
-        /** Some files exist only after a full sync or after many writes. */
+        /** Some files exist only after many writes, a full sync, a restart or some seconds. */
         private void createFiles(Row row) throws IOException {
             if (row == Row.CLOSED_RAFT_SEGMENT) {
                 fillRaftSegments(1);
-            } else if (row.patterns.stream().anyMatch(each -> files(DAMAGED, each).isEmpty())) {
+            } else if (row != Row.REPAIRED_IN_PLACE && !hasFilesOf(row)) {
                 members.get(DAMAGED).kill();
                 members.wipe(DAMAGED);
                 members.awaitVoters();
+            } else if (files(DAMAGED, "HISTORY_FILES").isEmpty()) {
+                assertThat(members.get(DAMAGED).stop()).isZero();
+                members.awaitVoters();
             }
+            Eventually.untilAskingRarely(() -> hasFilesOf(row));
+        }
+
+        private boolean hasFilesOf(Row row) {
+            return row.patterns.stream().noneMatch(each -> files(DAMAGED, each).isEmpty());
         }
 
         private void damage(Row row, FileDamage damage) throws IOException {
             List<Path> unknown = files(DAMAGED, ".*");
             unknown.removeAll(files(DAMAGED, TRANSIENT));
-            Stream.of(Row.values()).flatMap(each -> each.patterns.stream()).forEach(each -> unknown.removeAll(files(DAMAGED, each)));
+            Stream.of(Row.values())
+                    .flatMap(each -> each.patterns.stream())
+                    .forEach(each -> unknown.removeAll(files(DAMAGED, each)));
             assertThat(unknown).as("files that need a row in this matrix").isEmpty();
             for (String pattern : row.patterns) {
                 List<Path> found = files(DAMAGED, pattern);
@@ -245,7 +257,8 @@ final class ClusterDamageMatrixTest {
         }
 
         private String write() {
-            keys.add("key" + keys.size());
+            // One hash slot, so that a member reads all keys with one command.
+            keys.add("{key}" + keys.size());
             members.write(keys.getLast(), VALUE);
             return keys.getLast();
         }
@@ -269,7 +282,9 @@ final class ClusterDamageMatrixTest {
         }
 
         private List<Path> filesSince(List<Path> earlier, int member, String pattern) {
-            return files(member, pattern).stream().filter(each -> !earlier.contains(each)).toList();
+            return files(member, pattern).stream()
+                    .filter(each -> !earlier.contains(each))
+                    .toList();
         }
 
         /** The matching files of a member, in the order of the numbers in their names. */
@@ -277,7 +292,9 @@ final class ClusterDamageMatrixTest {
             Path data = members.data(member);
             return new ArrayList<>(walk(data.toFile())
                     .filter(each -> data.relativize(each).toString().matches(pattern))
-                    .sorted(Comparator.comparingInt((Path each) -> each.toString().length()).thenComparing(Comparator.naturalOrder()))
+                    .sorted(Comparator.comparingInt(
+                                    (Path each) -> each.toString().length())
+                            .thenComparing(Comparator.naturalOrder()))
                     .toList());
         }
 
@@ -285,7 +302,8 @@ final class ClusterDamageMatrixTest {
         private static Stream<Path> walk(File file) {
             return file.isFile()
                     ? Stream.of(file.toPath())
-                    : Stream.of(Objects.requireNonNullElse(file.listFiles(), new File[0])).flatMap(DamagedCluster::walk);
+                    : Stream.of(Objects.requireNonNullElse(file.listFiles(), new File[0]))
+                            .flatMap(DamagedCluster::walk);
         }
     }
 }

@@ -88,7 +88,8 @@ class ClusterRepairTest {
     @Tag("nightly")
     void aServerWithADamagedFirstFullSyncRepeatsIt() throws IOException {
         members.wipe(AWAY);
-        Files.createFile(Files.createDirectories(members.data(AWAY).resolve("incoming")).resolve("COMPLETE"));
+        Files.createFile(
+                Files.createDirectories(members.data(AWAY).resolve("incoming")).resolve("COMPLETE"));
         Files.createFile(members.data(AWAY).resolve("REPLICA"));
 
         members.start(AWAY);
