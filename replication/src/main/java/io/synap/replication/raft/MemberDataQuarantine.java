@@ -60,9 +60,7 @@ public final class MemberDataQuarantine {
             throws IOException {
         boolean moved = failure instanceof AddressChangedException;
         FileStore files = new DiskFileStore();
-        // A spare, or a server in its first full sync, has no Raft log and no applied index.
-        if (!(moved || isDamage(failure))
-                || !(AppliedIndex.isMember(directory) || files.exists(directory.resolve(ReplicaOfState.NAME)))) {
+        if (!(moved || isDamage(failure)) || !hasClusterData(files, directory)) {
             return false;
         }
         if (!awaitOtherLeader(group, self)) {
@@ -117,6 +115,11 @@ public final class MemberDataQuarantine {
             LOG.warn("this server joins the cluster again, and keeps its former files in {}: {}", quarantine, reason);
         }
         return true;
+    }
+
+    /** A spare, or a server in its first full sync, has no Raft log and no applied index. */
+    private static boolean hasClusterData(FileStore files, Path directory) throws IOException {
+        return AppliedIndex.isMember(directory) || files.exists(directory.resolve(ReplicaOfState.NAME));
     }
 
     /** The others need an election if this member has led, and a busy one does not answer at the first attempt. */
