@@ -62,6 +62,21 @@ final class BackupTest {
         }
     }
 
+    /** The command line copies the backup that a running server has made. */
+    @Test
+    void aBackupOfALeaderlessMemberIsRestoredButNeverVerified() throws IOException {
+        Path online = Path.of("/online");
+        try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
+            node.set(1, "key", new byte[5]);
+            assertThat(BackupCreator.create(node.persistence(), files, online, () -> true)
+                            .describe())
+                    .endsWith("intact; only applied writes");
+        }
+
+        assertThat(BackupCreator.create(online, files, TARGET).describe()).endsWith("intact; only applied writes");
+        assertThat(restore().withScope("").describe()).endsWith("intact; only applied writes");
+    }
+
     private ShardSequenceVector storeAndBackUp(Path target) throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             for (int i = 0; i < 3; i++) {

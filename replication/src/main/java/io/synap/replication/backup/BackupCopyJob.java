@@ -66,6 +66,7 @@ final class BackupCopyJob {
     private final List<String> gaps = new ArrayList<>();
     private final List<String> extraFiles = new ArrayList<>();
     private boolean lacksHistory;
+    private boolean isAppliedOnly;
     private int count;
     private long bytes;
 
@@ -81,7 +82,14 @@ final class BackupCopyJob {
     RepairPlan examineSource() throws IOException {
         IntegrityReport examination = doctor(files).examineUnlocked(source);
         examination.gaps().forEach(this::lacks);
-        return verified(source, examination);
+        RepairPlan content = verified(source, examination);
+        isAppliedOnly = ManifestFile.read(files, source).isCopy() && BackupInventoryFile.isAppliedOnly(files, source);
+        return content;
+    }
+
+    /** The copy can lack acknowledged writes, so it is not "verified". It is a consistent earlier state, so a restore accepts it. */
+    void markAppliedOnly() {
+        isAppliedOnly = true;
     }
 
     void warn(String warning) {
@@ -230,11 +238,12 @@ final class BackupCopyJob {
         RepairPlan content = verified(target, examination);
         examination.gaps().forEach(this::lacks);
         if (manifest.isCopy()) {
-            BackupInventoryFile.write(files, target, content.kept(), extraFiles, gaps);
+            BackupInventoryFile.write(files, target, content.kept(), extraFiles, gaps, isAppliedOnly);
         }
         files.delete(unfinished());
         files.syncDirectory(target);
-        return new BackupReport(target, content, count, bytes, List.copyOf(warnings), isComplete(), "");
+        String scope = isAppliedOnly ? "only applied writes" : "";
+        return new BackupReport(target, content, count, bytes, List.copyOf(warnings), isComplete(), scope);
     }
 
     /** Deletes the files of an unfinished copy that has filled its disk, which can be that of the server. */

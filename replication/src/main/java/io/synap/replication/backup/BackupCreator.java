@@ -14,6 +14,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalFiles;
 import io.synap.replication.log.WalPosition;
+import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.RaftLogTail;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 
 /**
  * Copies a data directory to another folder: the newest snapshot, the log after it, and their history files. Operations on several shards are
@@ -50,6 +52,24 @@ public final class BackupCreator {
     /** As above, with the time that the copy of one history file can take. */
     public static BackupReport create(NodePersistence persistence, FileStore files, Path target, Duration fileTimeout)
             throws IOException {
+        return create(persistence, files, target, fileTimeout, () -> false);
+    }
+
+    /** Backs up a running server that can be a member. Without a leader, it does not learn which of its last entries are committed. */
+    public static BackupReport create(
+            NodePersistence persistence, FileStore files, Path target, BooleanSupplier isLeaderless)
+            throws IOException {
+        return create(persistence, files, target, HISTORY_FILE_TIMEOUT, isLeaderless);
+    }
+
+    private static BackupReport create(
+            NodePersistence persistence,
+            FileStore files,
+            Path target,
+            Duration fileTimeout,
+            BooleanSupplier isLeaderless)
+            throws IOException {
+        boolean wasLeaderless = isLeaderless.getAsBoolean();
         await(persistence.snapshots().snapshotNow());
         BackupCopyJob job = new BackupCopyJob(files, persistence.directory(), target);
         // One at a time: another backup into the same folder would take this one for an interrupted one.
@@ -59,6 +79,11 @@ public final class BackupCreator {
                 Copied copied = await(persistence.snapshots().between(() -> copyRunning(persistence, job)));
                 // This can take hours, so snapshots continue meanwhile.
                 job.copyHistory(copied.runs()::contains, fileTimeout);
+                if (wasLeaderless || isLeaderless.getAsBoolean()) {
+                    job.markAppliedOnly();
+                    job.warn("this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
+                            + " its folder");
+                }
                 return job.finish(copied.manifest());
             } catch (IOException failed) {
                 job.discardIfFull(failed);
@@ -105,6 +130,9 @@ public final class BackupCreator {
             job.copyHistory(_ -> true);
             checkFullSync(files, directory, plan.kept(), job);
             if (!withTail) {
+                if (AppliedIndex.isMember(directory)) {
+                    job.markAppliedOnly();
+                }
                 return job.finish(manifest);
             }
             RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.kept(), _ -> {});

@@ -9,7 +9,7 @@ import java.util.List;
  * The result of a backup or a restore, after its files were read again.
  *
  * @param isComplete whether it has all data of its source; otherwise the warnings say what it lacks
- * @param scope the part of a cluster that the source is; empty if the source has all data
+ * @param scope the part of a cluster's data that was copied; empty for all of it
  */
 public record BackupReport(
         Path target,
@@ -26,8 +26,10 @@ public record BackupReport(
         return content.kept();
     }
 
+    /** Restricts the scope further, unless the part is empty. */
     public BackupReport withScope(String part) {
-        return new BackupReport(target, content, files, bytes, warnings, isComplete, part);
+        String both = scope.isEmpty() || part.isEmpty() ? scope + part : scope + "; " + part;
+        return new BackupReport(target, content, files, bytes, warnings, isComplete, both);
     }
 
     /** A description in one line. It says "verified" only if nothing is missing. */

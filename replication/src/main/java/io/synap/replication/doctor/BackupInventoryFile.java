@@ -20,6 +20,7 @@ public final class BackupInventoryFile {
     private static final String SEQUENCES = "sequences ";
     private static final String FILE = "file ";
     private static final String GAP = "gap ";
+    private static final String APPLIED_ONLY = "applied-only";
 
     private BackupInventoryFile() {}
 
@@ -28,26 +29,49 @@ public final class BackupInventoryFile {
      * @param gaps what the source lacked already, if the backup's files do not show it
      */
     public static void write(
-            FileStore files, Path backup, ShardSequenceVector sequences, List<String> names, List<String> gaps)
+            FileStore files,
+            Path backup,
+            ShardSequenceVector sequences,
+            List<String> names,
+            List<String> gaps,
+            boolean isAppliedOnly)
             throws IOException {
         StringBuilder text = new StringBuilder(HEADER + "\n" + SEQUENCES + sequences + "\n");
         names.forEach(name -> text.append(FILE).append(name).append('\n'));
         gaps.forEach(
                 gap -> text.append(GAP).append(gap.replaceAll("[^ -~]", "?")).append('\n'));
+        if (isAppliedOnly) {
+            text.append(APPLIED_ONLY).append('\n');
+        }
         ChecksummedTextFile.write(files, backup, NAME, text.toString());
+    }
+
+    /** Whether the backup omits the unapplied Raft log of its source. A damaged inventory is one of the {@link #gaps} instead. */
+    public static boolean isAppliedOnly(FileStore files, Path backup) throws IOException {
+        try {
+            return read(files, backup).contains(APPLIED_ONLY);
+        } catch (CorruptDataException reportedAsGap) {
+            return false;
+        }
+    }
+
+    private static List<String> read(FileStore files, Path backup) throws IOException {
+        Path path = backup.resolve(NAME);
+        return files.exists(path)
+                ? ChecksummedTextFile.read(files, path).lines().toList()
+                : List.of();
     }
 
     /** Describes each thing that a backup with these sequences lacks. */
     static List<String> gaps(FileStore files, Path backup, ShardSequenceVector present) throws IOException {
-        Path path = backup.resolve(NAME);
-        String text;
+        List<String> lines;
         try {
-            text = files.exists(path) ? ChecksummedTextFile.read(files, path) : "";
+            lines = read(files, backup);
         } catch (CorruptDataException e) {
             return List.of("it is unknown whether the backup is complete: " + e.describe());
         }
         List<String> gaps = new ArrayList<>();
-        for (String line : text.lines().toList()) {
+        for (String line : lines) {
             String value = line.substring(line.indexOf(' ') + 1);
             if (line.startsWith(SEQUENCES) && !ShardSequenceVector.parse(value).isWithin(present)) {
                 gaps.add("the log in " + backup + " has lost its last operations");

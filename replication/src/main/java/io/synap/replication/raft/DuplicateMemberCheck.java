@@ -19,7 +19,7 @@ final class DuplicateMemberCheck {
     /**
      * Called before this server listens, so whoever answers at its address is another server.
      *
-     * @throws IOException if a member of a cluster answers there
+     * @throws IOException if it is the same member. Another one can answer while a DNS name still has a reassigned IP address
      */
     static void ensureAbsent(RaftGroupClient group, ClusterMember self) throws IOException {
         if (answers(group.other(List.of(self)), self)) {
@@ -33,7 +33,7 @@ final class DuplicateMemberCheck {
             try (Socket probe = new Socket()) {
                 probe.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
             }
-            return client.clusterId(member).isPresent();
+            return client.answersAs(member);
         } catch (IOException absent) {
             LOG.debug("no other server answers as {}", member, absent);
             return false;

@@ -361,13 +361,26 @@ public final class RaftGroupClient {
         return response;
     }
 
-    /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
-    public BootstrapStage discover(ClusterMember member) throws IOException {
-        Optional<GroupInfoReply> response = call(member.name(), client -> {
+    /** Empty if the server at the member's address belongs to no cluster. */
+    private Optional<GroupInfoReply> fetchAnyGroupInfo(ClusterMember member) throws IOException {
+        return call(member.name(), client -> {
             GroupManagementApi groups = client.getGroupManagementApi(member.id());
             List<RaftGroupId> ids = groups.list().getGroupIds();
             return ids.isEmpty() ? Optional.empty() : Optional.of(groups.info(ids.getFirst()));
         });
+    }
+
+    /** Whether the server at the member's address has the member's peer id. */
+    boolean answersAs(ClusterMember member) throws IOException {
+        return fetchAnyGroupInfo(member)
+                .map(info -> info.getRoleInfoProto().getSelf().getId())
+                .filter(member.id().toByteString()::equals)
+                .isPresent();
+    }
+
+    /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
+    public BootstrapStage discover(ClusterMember member) throws IOException {
+        Optional<GroupInfoReply> response = fetchAnyGroupInfo(member);
         if (response.isEmpty()) {
             return BootstrapStage.NONE;
         }

@@ -122,8 +122,9 @@ final class ClusterQuorumRecoveryTest {
         Path survivor = survivor("a");
 
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
-        BackupCreator.create(survivor, files, folder.resolve("applied"), false);
+        BackupReport applied = BackupCreator.create(survivor, files, folder.resolve("applied"), false);
 
+        assertThat(applied.describe()).endsWith("intact; only applied writes");
         assertThat(report.warnings()).singleElement().asString().contains("2 operations", "never acknowledged");
         assertThat(operations(folder.resolve("backup"))).isEqualTo(3);
         assertThat(operations(folder.resolve("applied"))).isOne();
