@@ -111,7 +111,8 @@ public final class RespReplicationCommands {
             return;
         }
         if (call.is(1, RespLeaderForwarder.ORIGIN) && call.count() == 5) {
-            requireMember(call);
+            var _ = authenticateMember(call);
+            requireLeader();
             call.connection().client().origin(new RespClientState.Origin(call.text(3), call.integer(4)));
             call.reply().ok();
             return;
