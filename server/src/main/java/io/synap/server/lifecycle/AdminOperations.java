@@ -126,11 +126,11 @@ final class AdminOperations {
         return done;
     }
 
-    private static BackupReport backup(NodePersistence persistence, Path target) throws IOException {
+    private BackupReport backup(NodePersistence persistence, Path target) throws IOException {
         ensureAbsent(target);
         BackupReport report;
         try {
-            report = BackupCreator.create(persistence, new DiskFileStore(), target);
+            report = BackupCreator.create(persistence, new DiskFileStore(), target, this::isLeaderless);
         } catch (IOException failed) {
             // A concurrent request may have completed a backup with the same name.
             ensureAbsent(target);
@@ -139,17 +139,16 @@ final class AdminOperations {
         return ShardGroupScope.addTo(report);
     }
 
-    /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */
-    String describe(BackupReport report) {
+    private boolean isLeaderless() {
         LeaderTracker cluster = storage.node().leadership();
-        String message = report.warnings().stream()
+        return cluster != null && storage.node().role() != ReplicationRole.PRIMARY && !cluster.hasLeaderContact();
+    }
+
+    /** The message about a backup. */
+    static String describe(BackupReport report) {
+        return report.warnings().stream()
                 .map(each -> "\n" + BackupReport.WARNING + each)
                 .collect(Collectors.joining("", report.describe(), ""));
-        return cluster == null || storage.node().role() == ReplicationRole.PRIMARY || cluster.hasLeaderContact()
-                ? message
-                : message + "\n" + BackupReport.WARNING
-                        + "this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
-                        + " its folder";
     }
 
     /** An interrupted backup does not count: the next one with its name replaces it. */

@@ -379,7 +379,7 @@ final class HttpWiring implements ServerAdmin {
 
     @Override
     public CompletionStage<String> backup(String name, OperationRequester by) {
-        return operations.backup(name, by).thenApply(operations::describe);
+        return operations.backup(name, by).thenApply(AdminOperations::describe);
     }
 
     @Override

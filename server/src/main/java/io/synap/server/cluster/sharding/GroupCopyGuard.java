@@ -5,8 +5,10 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.GroupRecognition;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,9 +86,7 @@ final class GroupCopyGuard {
         ClusterTopology own = clients.topology();
         boolean isListed = its.members().containsKey(own.self());
         List<ClusterMember> original = (isListed ? its : own).members().get(own.self());
-        List<String> addresses =
-                clients.members(own.self()).stream().map(ClusterMember::address).toList();
-        if (original != null && original.stream().map(ClusterMember::address).noneMatch(addresses::contains)) {
+        if (original != null && !sharesAddress(original, clients.members(own.self()))) {
             String notice = own.describeCopy("the original is at " + ClusterTopology.print(original));
             if (recognition.rejectedBy(group, notice)) {
                 LOG.warn("{}", notice);
@@ -96,6 +96,19 @@ final class GroupCopyGuard {
         if (isListed) {
             recognition.recognizedBy(group);
         }
+    }
+
+    /** Host names are resolved only if no address is spelled the same. */
+    private static boolean sharesAddress(List<ClusterMember> listed, List<ClusterMember> present) {
+        return sharesAny(listed, present, ClusterMember::address)
+                || sharesAny(listed, present, member -> new InetSocketAddress(member.host(), member.port()));
+    }
+
+    private static <T> boolean sharesAny(
+            List<ClusterMember> listed, List<ClusterMember> present, Function<ClusterMember, T> address) {
+        return listed.stream()
+                .map(address)
+                .anyMatch(present.stream().map(address).toList()::contains);
     }
 
     /** Lets the leader store the groups that have recognized this one. */

@@ -216,6 +216,45 @@ class GroupCopyGuardTest {
         assertRefused("first", "copy of shard group 2");
     }
 
+    @Test
+    @Tag("nightly")
+    void groupsRejoinAtAnotherSpellingOfTheirAddresses() throws IOException {
+        for (int group : List.of(1, 2)) {
+            groups.stop(group);
+            BackupCreator.create(
+                    folder.resolve("group" + group), new DiskFileStore(), folder.resolve("backup" + group));
+        }
+
+        for (int group : List.of(1, 2)) {
+            groups.start(
+                    group,
+                    "persistence.dir=" + folder.resolve("backup" + group),
+                    "cluster.keep_data=true",
+                    "cluster.nodes=[" + groups.member(group).replace("127.0.0.1", "localhost") + "]");
+        }
+
+        Eventually.until(() -> groups.node(1).groups().recognition().isCopy()
+                || groups.node(1).groups().leader(2) != null);
+        assertThat(groups.node(1).groups().recognition().notice()).isEmpty();
+        Eventually.untilAskingRarely(
+                () -> groups.request(1, "GET", "/kv/second", "").contains("live"));
+    }
+
+    /** After a restart of containers, a stale DNS record can have the IP address of another member. */
+    @Test
+    @Tag("nightly")
+    @EnabledOnOs(OS.LINUX)
+    void memberStartsWhileItsAddressLeadsToAnotherMember() throws IOException {
+        groups.start(
+                COPY,
+                "grid.enabled=false",
+                "cluster.host=127.0.0.2",
+                "cluster.node=n2",
+                "cluster.nodes=[" + groups.member(1).replace("n1@", "n2@") + "]");
+
+        assertThat(groups.node(COPY).failure()).isNull();
+    }
+
     /** A second loopback address stands for another machine. */
     @Test
     @Tag("nightly")
