@@ -3,15 +3,19 @@ package io.synap.server.lifecycle;
 import static io.synap.server.lifecycle.InProcessCluster.KEY;
 import static io.synap.server.lifecycle.InProcessCluster.assertNext;
 import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.forwarding.MemberLinkSocket;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberLink;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.MemberLinks.Event;
 import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -22,6 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -192,6 +197,37 @@ class MemberSessionClusterTest {
     }
 
     @Test
+    void linkThatItsMemberHasReplacedCreatesNoRoom() throws IOException {
+        MemberLinks.Side side = cluster.tracker(leader.name()).links().asLeader();
+        Supplier<List<MemberLink>> links = () -> side.links().stream()
+                .filter(each -> each.peer().equals(follower))
+                .toList();
+        Eventually.until(() -> links.get().size() == 1);
+        MemberLink replaced = links.get().getLast();
+        http.dropClients(MemberLinkSocket.PROTOCOL);
+        Eventually.until(() -> links.get().stream().anyMatch(each -> !each.equals(replaced)));
+
+        side.received(replaced, MemberLink.Kind.CREATE_ROOM, UTF_8.encode("late-room"));
+        side.received(links.get().getLast(), MemberLink.Kind.CREATE_ROOM, UTF_8.encode("timely-room"));
+
+        assertThat(call("stream.list", "{}").toString()).contains("timely-room").doesNotContain("late-room");
+    }
+
+    @Test
+    void heartbeatDoesNotCountAsACommand() throws Exception {
+        String heartbeat = new SessionHeartbeat("other", ShardGroupTopology.OWN, 2, true, 0, List.of()).text();
+        try (RespClient admin = redis(leader.name());
+                RespClient member = new RespClient(leader.ports().resp(), 20_000)) {
+            assertThat(admin.call("CONFIG", "RESETSTAT")).isEqualTo("OK");
+
+            assertThat(member.call("REPLCONF", "SYNAP-HEARTBEAT", leader.token(), heartbeat))
+                    .isInstanceOf(Long.class);
+
+            assertThat(admin.call("INFO", "commandstats")).asString().doesNotContain("replconf");
+        }
+    }
+
+    @Test
     void heartbeatNeedsTheTokenAndPassesAClientPause() throws Exception {
         String heartbeat = new SessionHeartbeat("spare", ShardGroupTopology.OWN, 1, true, 0, List.of()).text();
         try (RespClient admin = redis(leader.name());
@@ -211,12 +247,12 @@ class MemberSessionClusterTest {
 
     @Test
     @Tag("nightly")
-    void tunnelOfASilentMemberWithoutHttpEndsOnBothSides() throws Exception {
+    void connectionOfASilentMemberWithoutHttpEndsOnBothSides() throws Exception {
         cluster.tracker(follower).add(at(leader, 0, resp.port()));
         Eventually.until(() -> resp.has("SYNAP-HEARTBEAT"));
-        try (RespClient worker = blockedOn("tunnelled")) {
+        try (RespClient worker = blockedOn("relayed")) {
             resp.partitioned(true);
-            Eventually.until(() -> waiters("tunnelled") == 0);
+            Eventually.until(() -> waiters("relayed") == 0);
             resp.partitioned(false);
 
             assertThatIOException().isThrownBy(worker::receive).isNotInstanceOf(SocketTimeoutException.class);

@@ -118,6 +118,7 @@ public final class LeaderRouter {
     }
 
     private void endOthers(int group, String leader) {
+        Objects.requireNonNull(node.leadership()).sessionClient().leaderChanged(group, leader);
         end(each -> each.leader.group() == group && !each.leader.name().equals(leader));
     }
 

@@ -55,6 +55,15 @@ public final class MemberLinks {
             return Collections.unmodifiableList(links);
         }
 
+        /** Whether a link is up, and its peer has not replaced it with another one. */
+        public boolean isLatest(MemberLink link) {
+            return links.stream()
+                    .filter(each -> each.peer().equals(link.peer()))
+                    .reduce((_, later) -> later)
+                    .filter(link::equals)
+                    .isPresent();
+        }
+
         public void up(MemberLink link) {
             links.add(link);
             handlers.values().forEach(each -> each.up(link));

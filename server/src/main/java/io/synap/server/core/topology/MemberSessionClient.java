@@ -127,7 +127,8 @@ public final class MemberSessionClient {
      * object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
-     * @param isRequired whether the leader is known to have sessions; otherwise {@link Ticket#NONE} replaces a failure
+     * @param isRequired whether the feature level guarantees that the leader has sessions. Otherwise {@link Ticket#NONE} replaces a
+     *     failure until the leader has assigned an epoch
      */
     public synchronized CompletableFuture<Ticket> ticket(Server leader, int ownGroup, boolean isRequired) {
         Session session = session(leader, ownGroup);
@@ -141,7 +142,17 @@ public final class MemberSessionClient {
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
         session.sendIfDue();
-        return isRequired ? ticket : ticket.exceptionally(_ -> Ticket.NONE);
+        return isRequired || session.epoch != NO_EPOCH ? ticket : ticket.exceptionally(_ -> Ticket.NONE);
+    }
+
+    /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
+    public synchronized void leaderChanged(int group, String name) {
+        for (Session each : sessions.values()) {
+            if (each.leader.group() == group && !each.leader.name().equals(name)) {
+                // They stay in the list, because the heartbeat in flight has counted them.
+                each.failWaiters();
+            }
+        }
     }
 
     private Session session(Server leader, int ownGroup) {
@@ -264,8 +275,12 @@ public final class MemberSessionClient {
 
         private void failed() {
             failing = true;
-            waiters.forEach(each -> each.completeExceptionally(new SynapException(ErrorCode.NO_LEADER)));
+            failWaiters();
             waiters.clear();
+        }
+
+        void failWaiters() {
+            waiters.forEach(each -> each.completeExceptionally(new SynapException(ErrorCode.NO_LEADER)));
         }
     }
 }

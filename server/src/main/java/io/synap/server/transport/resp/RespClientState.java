@@ -47,6 +47,8 @@ public final class RespClientState implements AccessControl.Client {
     /** Whether the rate limit has counted the present command on the {@link FastPath}, which can still leave it to the parser. */
     private boolean rateLimitCharged;
 
+    private boolean carriesHeartbeats;
+
     private boolean runsOnMember;
     private @Nullable MultiExecTransaction transaction;
     private @Nullable WatchedKeys watch;
@@ -288,6 +290,15 @@ public final class RespClientState implements AccessControl.Client {
     /** The next command is the client's own. */
     public void endHandshake() {
         handshake = null;
+    }
+
+    /** Marks the connection of a member's heartbeats, which do not count as commands. */
+    public void noteHeartbeat() {
+        carriesHeartbeats = true;
+    }
+
+    boolean carriesHeartbeats() {
+        return carriesHeartbeats;
     }
 
     void rateLimitCharged(boolean charged) {

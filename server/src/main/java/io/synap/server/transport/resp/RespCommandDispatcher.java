@@ -119,7 +119,7 @@ final class RespCommandDispatcher {
         RespClientState client = connection.client();
         if (command == null) {
             metrics.invalid();
-        } else if (failed || !command.isQueued(client)) {
+        } else if ((failed || !command.isQueued(client)) && !client.carriesHeartbeats()) {
             call.count(command, failed);
             if (command.accepts(arguments.count())) {
                 slow.endCommand(connection, command, arguments);

@@ -328,7 +328,7 @@ public final class RespEventLoop {
         long ended = System.nanoTime();
         slow.endRun(connection, ended);
         int commands = (int) (commandCount - before);
-        if (span != null && at > start) {
+        if (span != null && at > start && !connection.client().carriesHeartbeats()) {
             endSpan(span, connection, commands);
         }
         metrics.batch(commands, ended - began, span);
@@ -491,7 +491,7 @@ public final class RespEventLoop {
 
     private boolean dispatch(RespConnection connection, RespArguments arguments) {
         boolean done = dispatcher.execute(connection, arguments);
-        commandCount += done ? 1 : 0;
+        commandCount += done && !connection.client().carriesHeartbeats() ? 1 : 0;
         return done;
     }
 }

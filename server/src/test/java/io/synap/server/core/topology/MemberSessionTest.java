@@ -215,6 +215,31 @@ class MemberSessionTest {
     }
 
     @Test
+    void leaderThatHasAssignedAnEpochGetsNoRequestWithoutATicket() {
+        Ticket lost = connect(member);
+        partitioned = true;
+        lost.revoke();
+
+        assertThat(member.ticket(LEADER, 1, false)).isCompletedExceptionally();
+    }
+
+    @Test
+    void ticketDoesNotWaitForAFormerLeader() {
+        CompletableFuture<Long> response = new CompletableFuture<>();
+        member.useHttp((_, _) -> response);
+        CompletableFuture<Ticket> waiting = ticket(member);
+        member.leaderChanged(LEADER.group(), LEADER.name());
+        member.leaderChanged(LEADER.group() + 1, "m2");
+        assertThat(waiting).isNotDone();
+
+        member.leaderChanged(LEADER.group(), "m2");
+
+        assertThat(waiting).isCompletedExceptionally();
+        response.complete(1L);
+        assertThat(ticket(member)).isCompleted();
+    }
+
+    @Test
     void malformedTicketsAndHeartbeatsAreRefused() {
         connect(member);
         for (String text : List.of("", ".", "1", "1.x", "1.-1", "0;1;true;0;x;n1")) {

@@ -10,6 +10,7 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,10 @@ public final class RoomCreationHandler implements MemberLink.Handler {
 
     @Override
     public synchronized void received(MemberLink link, ByteBuffer message) {
+        if (!Objects.requireNonNull(node.leadership()).links().asLeader().isLatest(link)) {
+            // The subscriber can have got its reply through the later link, and can have deleted the room since.
+            return;
+        }
         byte[] room = new byte[message.remaining()];
         message.get(room);
         ShardAccessor access = rooms.access();

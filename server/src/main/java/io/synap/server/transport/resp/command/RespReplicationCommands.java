@@ -99,6 +99,7 @@ public final class RespReplicationCommands {
         if (call.is(1, RespLeaderForwarder.HEARTBEAT) && call.count() == 4) {
             CompletionStage<Long> epoch =
                     authenticateMember(call).sessionTable().heartbeat(SessionHeartbeat.parse(call.text(3)));
+            call.connection().client().noteHeartbeat();
             call.connection().suspend().completeAfter(epoch, RespReplyEncoder::integer);
             return;
         }
