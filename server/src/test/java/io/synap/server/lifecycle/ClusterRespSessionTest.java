@@ -130,6 +130,23 @@ class ClusterRespSessionTest {
     }
 
     @Test
+    void aFollowerAnswersReadsThatLockSeveralShards() throws IOException {
+        connect(cluster.leader(), "MSET {many}a 1 {many}b 2", "XADD {many}room 1-0 f v");
+        String follower = cluster.followers().getFirst();
+        for (String mode : List.of("PING", "READONLY")) {
+            RespClient client = connect(follower, mode);
+            Eventually.holds(() ->
+                    call(client, "XREAD STREAMS {many}room {many}none 0 0").contains("1-0"));
+            assertThat(call(client, "EXISTS {many}a {many}b")).isEqualTo("2");
+            assertThat(call(client, "KEYS {many}a*")).isEqualTo("[{many}a]");
+            assertThat(client.call("DBSIZE")).isInstanceOf(Long.class);
+        }
+        assertThat(cluster.call(follower, "kv.mget", "{'keys':['{many}a','none']}")
+                        .toString())
+                .contains(",null]");
+    }
+
+    @Test
     void aForwardedReadWriteHoldsAfterAHandover() throws IOException {
         List<String> followers = cluster.followers();
         RespClient client = connect(followers.getFirst(), "READONLY", "PUBLISH news hello", "READWRITE");

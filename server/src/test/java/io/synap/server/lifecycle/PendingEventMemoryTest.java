@@ -166,6 +166,19 @@ final class PendingEventMemoryTest {
     }
 
     @Test
+    void aTransactionAcknowledgesAfterAThrottledReadButRemovesNoEvents() throws IOException {
+        exceedMemoryBy(2 * MIB);
+        assertThat(read("c")).hasSize(16);
+        for (String command : List.of(
+                "MULTI", "XREADGROUP GROUP g c STREAMS room >", "XTRIM room MAXLEN 0", "DEL room", "XACK room g 1-1")) {
+            call(command);
+        }
+
+        assertThat(call("EXEC")).contains("LIMITREACHED").endsWith(", 1]");
+        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
+    }
+
+    @Test
     void aForcedClaimThatIsThrottledMidwayReturnsWhatItHasClaimed() throws IOException {
         List<String> pending = read("c COUNT 64");
         exceedMemoryBy(2 * MIB);

@@ -59,9 +59,12 @@ final class RefusalBeforeChangeTest {
         }
     }
 
-    /** LONG stands for 70 KB, MANY for 9,000 keys, and a command with # is repeated with eight numbers. */
+    /** LONG stands for 70 KB, WIDE for 2 KB, MANY for 9,000 keys, and a command with # is repeated with eight numbers. */
     private static List<String> expand(String commands) {
-        String all = "LPOP jobs;" + commands.replace("LONG", "x".repeat(70_000)).replace(" MANY", " k".repeat(9000));
+        String all = "LPOP jobs;"
+                + commands.replace("WIDE", "n".repeat(2000))
+                        .replace("LONG", "x".repeat(70_000))
+                        .replace(" MANY", " k".repeat(9000));
         return Stream.of(all.split(";", -1))
                 .flatMap(
                         each -> IntStream.range(0, each.contains("#") ? 8 : 1).mapToObj(n -> each.replace("#", "" + n)))
@@ -99,6 +102,9 @@ final class RefusalBeforeChangeTest {
         QPUBLISH q one;QPUBLISH q two  | QUEUE_FULL
         XADD room# * f job             | limits.rooms_max
         XGROUP CREATE room second 0    | limits.groups_max
+        XADD WIDE * f job              | at most 512 bytes
+        RENAME room WIDE               | at most 512 bytes
+        XADD synap-audit * f job       | only the server writes
         COPY room copy                 | limits.groups_max
         DEL MANY;DEL MANY;SET done 1   | limits.transaction_bytes_max
         """)
@@ -136,12 +142,31 @@ final class RefusalBeforeChangeTest {
                 "QPUBLISH q job# DEDUP same",
                 "DEL large;APPEND large job",
                 "XGROUP DESTROY room g;XGROUP CREATE room second 0",
+                "DEL room;XGROUP CREATE room g 0 MKSTREAM;EVAL redis.call(unpack(ARGV)) 0 XGROUP CREATE b g 0 MKSTREAM",
+                "EVAL redis.call(unpack(ARGV)) 0 XADD room# * f job",
+                "SADD queues default;HSET job data LONG;LPUSH queue LONG;XADD results MAXLEN ~ 10 * f v;EXPIRE results"
+                        + " 60",
                 "XADD another * f #"
             })
     void transactionThatStaysWithinTheLimitsIsExecuted(String commands) throws IOException {
         assertThat(exec(commands)).startsWith("[job, ").doesNotContain("ErrorReply");
         fill();
         assertThat(run(commands)).contains("results").doesNotContain("error");
+    }
+
+    @Test
+    void overshootAfterTheFirstWriteIsBounded() throws IOException {
+        assertThat(redis.call("EVAL", "for i = 1, 25 do redis.call('XADD', i, '*', 'f', 'v') end", "0"))
+                .asString()
+                .contains("there are 24 rooms");
+    }
+
+    @Test
+    void nothingIsFlushedAfterAResultThatIsTooLarge() throws IOException {
+        assertThat(post("{'command':'kv.get','payload':{'key':'large'}},"
+                        + "{'command':'redis.call','payload':{'args':['EVAL','redis.call(ARGV[1])','0','FLUSHDB']}}"))
+                .contains("REPLY_TOO_LARGE");
+        assertThat(redis.call("EXISTS", "large")).isEqualTo(1L);
     }
 
     @Test

@@ -105,6 +105,10 @@ class TransactionReplicationTest {
                 String id = String.valueOf(messages.call("CLIENT", "ID"));
                 messages.call("SUBSCRIBE", "__redis__:invalidate");
                 cache.call("CLIENT", "TRACKING", "ON", "REDIRECT", id);
+                assertThat(replica.redis("EXISTS", "a", "b")).isEqualTo(2L);
+                assertThat(cache.call("DBSIZE")).isEqualTo(2L);
+                assertThat(cache.call("KEYS", "a*")).isEqualTo(List.of("a"));
+                assertThat(cache.call("XREAD", "STREAMS", "x", "y", "0", "0")).isNull();
                 cache.call("GET", "last");
                 cache.call("WATCH", "b");
                 writeAndRead(primary, replica);

@@ -71,7 +71,7 @@ public final class HistoryLoad implements AutoCloseable {
     SynapException failure() {
         return switch (pinned.exceptionNow()) {
             case SynapException refused
-            when !refused.code().retryIsSafe() -> new SynapException(ErrorCode.LIMIT_REACHED, message(refused));
+            when !refused.code().retryIsSafe() -> new RestrictionException(ErrorCode.LIMIT_REACHED, message(refused));
             case SynapException refused -> new SynapException(ErrorCode.HISTORY_UNAVAILABLE, message(refused));
             case TimeoutException _ ->
                 new SynapException(

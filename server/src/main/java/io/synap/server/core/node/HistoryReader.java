@@ -24,9 +24,19 @@ import org.jspecify.annotations.Nullable;
  * failed. A request that misses again also loads what it has missed before, so it completes however small the cache is.
  *
  * <p>A transaction is repeated as a whole, which is impossible after its first change. So a {@link TransactionDryRun} meets the misses
- * before that. For a miss that it cannot foresee, as in a script, the thread waits for the load with the shards locked.
+ * before that. {@link LateMiss} describes the misses that it cannot foresee.
  */
 public final class HistoryReader {
+    /** What a miss does in a transaction that cannot be repeated. */
+    public enum LateMiss {
+        /** The command gets HISTORY_UNAVAILABLE. The replies of the earlier commands still reach the client. */
+        FAIL,
+        /** The command throws {@link HistoryMissException}. Its script is suspended, and repeats only that command. */
+        SUSPEND,
+        /** The thread waits. The script cannot be suspended, and an error would lose the events that it has read and removed. */
+        BLOCK
+    }
+
     /** The limit of pinned bytes for one request. */
     private static final long BYTES_MAX = 64L << 20;
 
@@ -42,6 +52,7 @@ public final class HistoryReader {
     private boolean needsLoaded;
 
     private boolean hasBegunCommand;
+    private LateMiss lateMiss = LateMiss.FAIL;
 
     /** Whether a transaction has got the error of that load. Its further commands get it too, and later requests do not. */
     private boolean hasFailed;
@@ -51,6 +62,22 @@ public final class HistoryReader {
 
     HistoryReader(ShardAccessor access) {
         this.access = access;
+    }
+
+    /** Called before and after each command of a script. */
+    public void onLateMiss(LateMiss action) {
+        lateMiss = action;
+        // A command of a script that is not repeated needs nothing that was loaded for the earlier ones.
+        needsLoaded &= action != LateMiss.FAIL || !isLate();
+    }
+
+    /** Whether it is too late to repeat the transaction after a load. */
+    public boolean isLate() {
+        return access.transaction.hasEffects() || access.transaction.wasPaused;
+    }
+
+    private boolean blocks() {
+        return lateMiss == LateMiss.BLOCK && access.transaction.hasEffects();
     }
 
     /**
@@ -138,7 +165,7 @@ public final class HistoryReader {
         if (!isWithinLimits(ranges, 1)) {
             throw tooMuch();
         }
-        try (HistoryLoad load = access.transaction.hasEffects() ? await(ranges) : load(ranges, 0)) {
+        try (HistoryLoad load = blocks() ? await(ranges) : load(ranges, 0)) {
             if (!load.isPinned()) {
                 throw translate(ranges);
             }
@@ -174,7 +201,7 @@ public final class HistoryReader {
         try {
             return read.getAsLong();
         } catch (RunCacheMissException miss) {
-            if (!access.transaction.hasEffects()) {
+            if (!blocks()) {
                 throw translate(miss.ranges());
             }
             return readBlocking(read, miss.ranges());
@@ -207,7 +234,7 @@ public final class HistoryReader {
     }
 
     private static SynapException tooMuch() {
-        return new SynapException(
+        return new RestrictionException(
                 ErrorCode.LIMIT_REACHED,
                 "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
                         + ATTEMPTS_MAX + " steps; ask for less");
@@ -230,11 +257,12 @@ public final class HistoryReader {
         if (!isWithinLimits(ranges, attempts)) {
             return tooMuch();
         }
-        if (access.transaction.wasPaused) {
+        if (isLate() && lateMiss != LateMiss.SUSPEND) {
             // The client's retry can find them in the cache.
             load(ranges, 0).close();
             return new SynapException(
-                    ErrorCode.HISTORY_UNAVAILABLE, "a long-running script cannot wait for sealed events; retry");
+                    ErrorCode.HISTORY_UNAVAILABLE,
+                    "the transaction or script cannot wait for these sealed events; read them again");
         }
         return new HistoryMissException(this, ranges, attempts);
     }

@@ -93,7 +93,7 @@ public final class RoomKeyspaceAdapter {
         rights.require(PermissionDomain.STREAM, permission, name);
         access.ensureWritable(Bytes.of(name));
         if (node.serverRooms().contain(database, name)) {
-            throw new SynapException(
+            throw new RestrictionException(
                     ErrorCode.NO_PERMISSION, "this room belongs to the server or to a topic, and is no key");
         }
     }

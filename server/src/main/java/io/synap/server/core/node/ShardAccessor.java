@@ -700,7 +700,7 @@ public final class ShardAccessor {
     }
 
     private static SynapException refusedRoom() {
-        return new SynapException(ErrorCode.NO_PERMISSION, "only the server writes to this room");
+        return new RestrictionException(ErrorCode.NO_PERMISSION, "only the server writes to this room");
     }
 
     /** Whether the log has space for operations of this total size. A transaction checks before it begins. */
@@ -829,6 +829,7 @@ public final class ShardAccessor {
             if (transaction.dryRun != null) {
                 throw transaction.dryRun.stop(shard, operation);
             }
+            transaction.ensureKeepsUnreceived(operation);
             transaction.ensureCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, false);
         } else {

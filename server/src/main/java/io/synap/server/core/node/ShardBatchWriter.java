@@ -115,6 +115,9 @@ public final class ShardBatchWriter {
         if (access.transaction.dryRun != null) {
             throw access.transaction.dryRun.stop();
         }
+        for (int i = 0; i < batch.count(); i++) {
+            access.transaction.ensureKeepsUnreceived(batch.operation(i));
+        }
         access.markChanged();
         access.transaction().ensureCapacity(batch.count(), batch.bytes());
         try {

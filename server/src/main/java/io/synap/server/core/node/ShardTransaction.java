@@ -7,6 +7,7 @@ import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
@@ -25,6 +26,8 @@ public final class ShardTransaction {
 
     /** A command on up to this many keys holds all their shards at once. One on more keys may yield to other clients instead. */
     public static final int ATOMIC_KEYS_MAX = 1024;
+
+    private static final int OVERSHOOT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
@@ -78,6 +81,12 @@ public final class ShardTransaction {
 
     /** Whether {@link #refusal} is that of an earlier step. */
     private boolean refusesWrites;
+
+    /** See {@link #noteFailedScriptRead}. */
+    private @Nullable SynapException failedScriptRead;
+
+    /** See {@link #ensureKeepsUnreceived}. */
+    private @Nullable SynapException refusedReceive;
 
     private boolean hasOtherEffects;
     // See borrow.
@@ -179,6 +188,11 @@ public final class ShardTransaction {
         return written != 0 || dryRun != null;
     }
 
+    /** By how many it may exceed the limits of rooms and of groups, so that it does not stop halfway. */
+    public int overshoot() {
+        return hasWritten() ? OVERSHOOT_MAX : 0;
+    }
+
     /** Lets the first write overcommit memory like the later ones, because the caller has decided for all of them. */
     public void markAdmitted() {
         isAdmitted = true;
@@ -194,20 +208,56 @@ public final class ShardTransaction {
      * Notes an error in the present step. If it {@link #stopsWrites}, the writes of later steps get it too. A script
      * that catches it can still put back what it has removed.
      *
-     * @param ofReceive whether a receive was refused. That loses nothing, and a later acknowledgement can end the cause
+     * @param ofReceive whether a receive was refused. A later acknowledgement can end the cause, so most writes stay allowed
      */
     public void noteError(SynapException error, boolean ofReceive) {
-        if (continuesAfterErrors && refusal == null && stopsWrites(error.code(), ofReceive)) {
-            // A copy, because some subclasses would make the caller repeat the transaction.
-            refusal = new SynapException(error.code(), String.valueOf(error.getMessage()));
+        if (stopsWrites(error, ofReceive)) {
+            if (continuesAfterErrors && refusal == null && !error.equals(refusedReceive)) {
+                refusal = copyOf(error);
+            }
+        } else if (depth > 0 && dryRun == null && error.code().isCapacityRefusal()) {
+            refusedReceive = copyOf(error);
         }
     }
 
+    /** Notes that a script has not got the reply that Redis would have given. The writes of later steps get the error too. */
+    public void noteFailedScriptRead(SynapException error) {
+        failedScriptRead = copyOf(error);
+        refusal = refusal == null ? failedScriptRead : refusal;
+    }
+
+    /** @throws SynapException the error of {@link #noteFailedScriptRead} */
+    public void ensureNoFailedScriptRead() {
+        if (failedScriptRead != null) {
+            throw failedScriptRead;
+        }
+    }
+
+    /** @throws SynapException the error of a refused receive, if the operation could remove what that has not delivered */
+    void ensureKeepsUnreceived(long operation) {
+        if (refusedReceive == null) {
+            return;
+        }
+        byte type = EncodedOperation.type(operation);
+        if (type == OperationType.ROOM_TRIM
+                || type == OperationType.ROOM_DELETE
+                || type == OperationType.QUEUE_PURGE
+                || type == OperationType.QUEUE_DELETE) {
+            throw refusedReceive;
+        }
+    }
+
+    /** Some subclasses would make the caller repeat the transaction. */
+    private static SynapException copyOf(SynapException error) {
+        return new SynapException(error.code(), String.valueOf(error.getMessage()));
+    }
+
     /** Whether a later write could remove what a command with this error has not stored or not returned. */
-    static boolean stopsWrites(ErrorCode error, boolean ofReceive) {
-        return error == ErrorCode.HISTORY_UNAVAILABLE
-                || error == ErrorCode.HISTORY_UNREADABLE
-                || (!ofReceive && error.isCapacityRefusal());
+    public static boolean stopsWrites(SynapException error, boolean ofReceive) {
+        return error instanceof RestrictionException
+                || error.code() == ErrorCode.HISTORY_UNAVAILABLE
+                || error.code() == ErrorCode.HISTORY_UNREADABLE
+                || (!ofReceive && error.code().isCapacityRefusal());
     }
 
     /** Whether a {@link ShardBusyException} repeats it from its start, and nothing is done twice. */
@@ -246,6 +296,8 @@ public final class ShardTransaction {
         historyWaitNanos = 0;
         continuesAfterErrors = false;
         refusal = null;
+        failedScriptRead = null;
+        refusedReceive = null;
         refusesWrites = false;
         borrowedEnd = 0;
         hasOtherEffects = false;

@@ -144,7 +144,7 @@ public final class TransactionDryRun implements AutoCloseable {
             return !isDependent;
         } catch (SynapException error) {
             // An earlier refusal is the reply of its command, and stops the later writes by itself.
-            if (error instanceof ShardBusyException || (followsChange && refusesTransaction(command, error.code()))) {
+            if (error instanceof ShardBusyException || (followsChange && refusesTransaction(command, error))) {
                 throw error;
             }
             return false;
@@ -155,8 +155,8 @@ public final class TransactionDryRun implements AutoCloseable {
         }
     }
 
-    private boolean refusesTransaction(CommandSpec command, ErrorCode error) {
-        return switch (error) {
+    private boolean refusesTransaction(CommandSpec command, SynapException error) {
+        return switch (error.code()) {
             case KEY_TOO_LARGE,
                     VALUE_TOO_LARGE,
                     MESSAGE_TOO_LARGE,

@@ -1,5 +1,6 @@
 package io.synap.server.data.script;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.socket.EventLoopTimeSlices;
@@ -23,6 +24,7 @@ final class LongRunningScript {
     private final ShardAccessor access;
     private final RespCaller caller;
     private final LuaInterpreter interpreter;
+    private final ScriptCommandExecutor commands;
     private final String function;
     private final List<byte[]> arguments;
     private final SuspendedCommand suspension;
@@ -31,11 +33,13 @@ final class LongRunningScript {
     private final long beganNanos = System.nanoTime();
 
     /** Suspends the command, and takes its shard transaction. */
-    LongRunningScript(RespCommandContext call, LuaInterpreter interpreter, String function) {
+    LongRunningScript(
+            RespCommandContext call, LuaInterpreter interpreter, ScriptCommandExecutor commands, String function) {
         this.loop = call.loop();
         this.access = call.access();
         this.caller = call.caller();
         this.interpreter = interpreter;
+        this.commands = commands;
         this.function = function;
         this.arguments = SlowLog.cut(call.arguments());
         this.suspension = caller.suspend();
@@ -66,7 +70,12 @@ final class LongRunningScript {
     }
 
     void schedule() {
-        EventLoopTimeSlices.next(loop.eventLoop(), this::slice);
+        HistoryMissException miss = commands.takeMiss();
+        if (miss == null) {
+            EventLoopTimeSlices.next(loop.eventLoop(), this::slice);
+        } else {
+            miss.whenFree(loop.eventLoop(), this::slice);
+        }
     }
 
     private void slice() {

@@ -134,16 +134,15 @@ final class LuaCApi {
         }
     }
 
-    /**
-     * Lets a coroutine yield when its hook returns. Does nothing within a metamethod, an iterator or a function that C has called,
-     * where Lua would raise an error. Lua 5.1 has no {@code lua_isyieldable}.
-     */
-    static void tryYield(long thread) {
-        if (RawMemory.getUnsignedShort(thread + C_CALLS) > RawMemory.getUnsignedShort(thread + BASE_C_CALLS)) {
-            return;
-        }
+    /** False within a metamethod, an iterator or a function that C has called. Lua 5.1 has no {@code lua_isyieldable}. */
+    static boolean isYieldable(long thread) {
+        return RawMemory.getUnsignedShort(thread + C_CALLS) <= RawMemory.getUnsignedShort(thread + BASE_C_CALLS);
+    }
+
+    /** Lets a yieldable coroutine yield when its hook or function returns. A function must return this negative result. */
+    static int yieldValues(long thread, int count) {
         try {
-            var _ = (int) YIELD.invokeExact(thread, 0);
+            return (int) YIELD.invokeExact(thread, count);
         } catch (Throwable fault) {
             throw new IllegalStateException(fault);
         }

@@ -42,6 +42,9 @@ public final class LuaInterpreter {
 
     private @Nullable ScriptInvocation suspended;
 
+    /** The function that has yielded, and is called again before the script continues; -1 for none. */
+    private int postponedBuiltin = -1;
+
     /** One Lua state's objects. */
     private record Parts(
             long state,
@@ -197,7 +200,7 @@ public final class LuaInterpreter {
         ScriptLimits limits = control.limits();
         suspended = null;
         try {
-            int status = enter(own, index == 0 ? 0 : pushCall(own, call, index) + 1);
+            int status = index == 0 ? reenter(own) : start(own, pushCall(own, call, index));
             if (status == LuaCApi.YIELDED) {
                 control.suspend();
                 suspended = call;
@@ -218,11 +221,23 @@ public final class LuaInterpreter {
         return true;
     }
 
-    /** Resumes the coroutine with values from the stack: a function and its arguments, or none. */
+    /** Starts the coroutine with a function and its arguments from the stack. */
+    private int start(Parts own, int arguments) {
+        LuaCApi.move(own.state(), coroutine, arguments + 1);
+        return enter(own, arguments);
+    }
+
+    private int reenter(Parts own) {
+        int builtin = postponedBuiltin;
+        postponedBuiltin = -1;
+        int results = builtin < 0 ? 0 : invoke(coroutine, builtin);
+        return results < 0 ? LuaCApi.YIELDED : enter(own, results);
+    }
+
+    /** Resumes the coroutine with values from its own stack. */
     private int enter(Parts own, int values) {
-        LuaCApi.move(own.state(), coroutine, values);
         control.mayRefuse = true;
-        int status = LuaCApi.resume(coroutine, Math.max(0, values - 1));
+        int status = LuaCApi.resume(coroutine, values);
         control.mayRefuse = false;
         own.frame().state = own.state();
         return status;
@@ -307,7 +322,9 @@ public final class LuaInterpreter {
     private int callOrRaise(Parts own, int builtin) {
         LuaStackFrame frame = own.frame();
         try {
-            return own.sandbox().call(builtin);
+            int results = own.sandbox().call(builtin);
+            postponedBuiltin = results < 0 ? builtin : -1;
+            return results;
         } catch (LuaError error) {
             LuaCApi.setTop(frame.state, 0);
             if (error.isReply()) {

@@ -62,6 +62,10 @@ final class LuaRedisLibrary {
         String error = readCommand(frame);
         if (error == null) {
             at = host().call(command, resp3);
+            if (at == ScriptCommandHost.POSTPONED) {
+                // The arguments stay on the stack for the repeat.
+                return LuaCApi.yieldValues(frame.state, frame.top());
+            }
             if (RawMemory.getByte(at) != '-') {
                 push(frame);
                 return 1;

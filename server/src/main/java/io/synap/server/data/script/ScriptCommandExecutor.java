@@ -7,6 +7,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.node.HistoryMissException;
+import io.synap.server.core.node.HistoryReader.LateMiss;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.transport.resp.CrossSlotCheck;
@@ -36,6 +38,8 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private @Nullable RespCaller caller;
 
+    private @Nullable HistoryMissException awaited;
+
     private boolean readsOnly;
     private boolean hasWritten;
 
@@ -60,7 +64,16 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         caller = from;
         readsOnly = mayOnlyRead;
         hasWritten = false;
+        awaited = null;
         database = from.client().database();
+    }
+
+    /** Returns and forgets the miss for which the script has yielded; null if it was preempted. */
+    @Nullable
+    HistoryMissException takeMiss() {
+        HistoryMissException miss = awaited;
+        awaited = null;
+        return miss;
     }
 
     private RespCaller caller() {
@@ -99,7 +112,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         }
         hasWritten |= writes;
         long reply = capture(command, arguments, resp3);
-        return RawMemory.getByte(reply) == '-' ? reworded(reply) : reply;
+        return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? reworded(reply) : reply;
     }
 
     /** SELECT applies only to the script. */
@@ -108,9 +121,17 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         int outside = client.database();
         client.select(database);
         control.inCommand(true);
+        access.historyReader().onLateMiss(control.canSuspendInCommand() ? LateMiss.SUSPEND : LateMiss.BLOCK);
         try {
             return loop.atomic().capture(caller(), command, arguments, resp3);
+        } catch (HistoryMissException miss) {
+            if (!access.historyReader().isLate()) {
+                throw miss;
+            }
+            awaited = miss;
+            return POSTPONED;
         } finally {
+            access.historyReader().onLateMiss(LateMiss.FAIL);
             control.inCommand(false);
             database = client.database();
             client.select(outside);

@@ -131,6 +131,11 @@ public final class ScriptExecutionControl {
         isInCommand = executes;
     }
 
+    /** Whether the present {@code redis.call} can yield. Only for the thread of the interpreter. */
+    boolean canSuspendInCommand() {
+        return mayYield && depth == 0 && LuaCApi.isYieldable(threads[0]);
+    }
+
     /** Called before the first write of a script; false if it was stopped. */
     public synchronized boolean beginWriting() {
         hasWritten = true;
@@ -199,8 +204,8 @@ public final class ScriptExecutionControl {
             return;
         }
         LuaCApi.setHook(thread, LuaInterpreter.yieldHook(), mustYield ? ON_COUNT : 0, YIELD_INSTRUCTIONS);
-        if (mustYield) {
-            LuaCApi.tryYield(thread);
+        if (mustYield && LuaCApi.isYieldable(thread)) {
+            var _ = LuaCApi.yieldValues(thread, 0);
         }
     }
 

@@ -116,7 +116,8 @@ final class ScriptRunner {
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
             calls.begin(call.caller(), readsOnly, slot, oneSlot);
             if (!running.run(invocation, calls, mayYield, scripts.limits())) {
-                if (scripts.start(() -> new LongRunningScript(call, running, function))) {
+                ScriptCommandExecutor commands = calls;
+                if (scripts.start(() -> new LongRunningScript(call, running, commands, function))) {
                     return;
                 }
                 var _ = running.resume(false);

@@ -15,6 +15,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.RestrictionException;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,8 @@ public final class SharedGroupService {
         if (RetainedHeapLimit.isReached() && !exists(room, group)) {
             throw RetainedHeapLimit.refusal();
         }
-        if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
+        if (access.sharedGroupCount() - access.transaction().overshoot() >= limits.groupsMax()
+                && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         // Redis clients acknowledge by id, so their groups do not raise the feature level for receipts.
@@ -214,7 +216,7 @@ public final class SharedGroupService {
 
     static void checkName(NativeRange name) {
         if (name.length() > NAME_BYTES_MAX) {
-            throw new SynapException(
+            throw new RestrictionException(
                     ErrorCode.INVALID_ARGUMENT,
                     "the name of a group or consumer has at most " + NAME_BYTES_MAX + " bytes");
         }

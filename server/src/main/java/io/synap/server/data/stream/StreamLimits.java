@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.node.RestrictionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     /** @throws SynapException INVALID_ARGUMENT when the name of a room to create is too long */
     public static void checkName(int length) {
         if (length > ROOM_NAME_BYTES_MAX) {
-            throw new SynapException(
+            throw new RestrictionException(
                     ErrorCode.INVALID_ARGUMENT, "a room's name has at most " + ROOM_NAME_BYTES_MAX + " bytes");
         }
     }

@@ -9,6 +9,7 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.key.RespKeyArguments;
@@ -29,6 +30,9 @@ public final class AtomicCommandExecutor {
 
     /** Commands without keys that use no shard. */
     private static final Set<String> WITHOUT_SHARDS = Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
+
+    /** The writes with which a script can put back what it has removed, after one of its reads has failed. */
+    private static final Set<String> PUTS_BACK = Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
 
     private static final int KEPT_BYTES_MAX = 64 * 1024;
 
@@ -186,6 +190,9 @@ public final class AtomicCommandExecutor {
                     loop.shared().aclLog().refused(connection, call.name(), inScript, error);
                 }
             }
+            if (isCapturing && isFailedRead(command.spec(), error)) {
+                access.transaction().noteFailedScriptRead(error);
+            }
             reply.error(error);
             fits = error.code() != ErrorCode.REPLY_TOO_LARGE;
         } catch (RuntimeException fault) {
@@ -198,6 +205,12 @@ public final class AtomicCommandExecutor {
         call.count(command, reply.errors() != errors);
         reply.errors(errors);
         return fits;
+    }
+
+    private static boolean isFailedRead(CommandSpec spec, SynapException error) {
+        boolean readsOnly = spec.has(RedisCommandFlag.READONLY);
+        return error.code() == ErrorCode.REPLY_TOO_LARGE
+                || ((readsOnly || spec.returnsData()) && ShardTransaction.stopsWrites(error, !readsOnly));
     }
 
     private RespCommandContext enter() {
@@ -217,7 +230,7 @@ public final class AtomicCommandExecutor {
     }
 
     /** Whether a command can change something that is not in a shard, such as its connection. */
-    private static boolean hasOtherEffects(CommandSpec spec) {
+    static boolean hasOtherEffects(CommandSpec spec) {
         return !spec.keys().any() && !spec.has(RedisCommandFlag.READONLY) && !WITHOUT_SHARDS.contains(spec.redisName());
     }
 
@@ -229,6 +242,9 @@ public final class AtomicCommandExecutor {
         if (command.writes()) {
             access.ensureServing();
             access.ensureTransactionCapacity();
+            if (isCapturing && !PUTS_BACK.contains(command.spec().redisName())) {
+                access.transaction().ensureNoFailedScriptRead();
+            }
             if (isCapturing && !access.transaction().hasWritten()) {
                 access.admitScript(command.spec().has(RedisCommandFlag.DENYOOM));
             }

@@ -52,6 +52,7 @@ public final class MultiExecTransaction {
     private int slot = CrossSlotCheck.NONE;
     private boolean usesAll;
     private boolean publishes;
+    private boolean hasOtherEffects;
     private boolean failed;
 
     /** Whether a command can be refused after another one has changed something. */
@@ -120,7 +121,9 @@ public final class MultiExecTransaction {
         }
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
-        needsDryRun = needsDryRun || (changes() && TransactionDryRun.needsCheck(call.access(), spec, size));
+        needsDryRun = needsDryRun
+                || ((changes() || hasOtherEffects) && TransactionDryRun.needsCheck(call.access(), spec, size));
+        hasOtherEffects |= AtomicCommandExecutor.hasOtherEffects(spec);
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)

@@ -234,6 +234,11 @@ class ShardMigrationTest {
                         group = 3 - group;
                     } else {
                         assertThat(reply).isEqualTo(++count);
+                        assertThat(groups.call(group, "EXISTS", "{b}resp", "{b}absent"))
+                                .asString()
+                                .matches("1|MOVED .*");
+                        assertThat(groups.call(group, "DBSIZE")).isInstanceOf(Long.class);
+                        assertThat(groups.call(group, "KEYS", "{b}r*")).isInstanceOf(List.class);
                     }
                 }
                 return count;
@@ -244,6 +249,8 @@ class ShardMigrationTest {
                     String command = "{\"command\":\"kv.incr\",\"payload\":{\"key\":\"{b}http\"}}";
                     assertThat(groups.post(1 + (int) (count % 2), "/command", command))
                             .contains("\"value\":" + ++count + ",");
+                    assertThat(groups.post(1, "/kv/mget", "{\"keys\":[\"{b}http\",\"{b}absent\"]}"))
+                            .startsWith("200");
                 }
                 return count;
             });

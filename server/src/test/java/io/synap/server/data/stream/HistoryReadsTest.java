@@ -64,18 +64,69 @@ class HistoryReadsTest extends SealedRoomFixture {
         assertThat(server.eval("redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '-', '+')"))
                 .isEqualTo(entries(0, EVENTS));
         assertThat(server.call("GET n")).isEqualTo("2");
+    }
 
-        // No dry run can foresee these reads.
-        List<?> replies = exec(
-                "RENAME r s",
-                "XGROUP CREATE s g 0",
-                "XREADGROUP GROUP g c COUNT 9 STREAMS s >",
-                "XCLAIM s g d 0 1 2",
-                "XRANGE s - +",
-                "DEL s");
-        assertThat(replies)
-                .isEqualTo(List.of(
-                        "OK", "OK", List.of(List.of("s", entries(0, 9))), entries(0, 2), entries(0, EVENTS), 1L));
+    @Test
+    void readThatNoDryRunForeseesFailsWithoutWaitingAndStopsLaterWrites() throws IOException {
+        try (var _ = server.stall()) {
+            assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
+                    .allMatch(reply -> error(reply).contains("cannot wait"));
+        }
+        assertThat(server.call("XRANGE s - +")).isEqualTo(entries(0, EVENTS));
+    }
+
+    @Test
+    void scriptThatHasWrittenIsSuspendedDuringALoad() throws IOException {
+        RespClient client = server.connect();
+        try (var stall = server.stall()) {
+            client.send("EVAL", """
+                redis.call('XGROUP', 'CREATE', 'r', 'g', 0)
+                local read = redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 9, 'STREAMS', 'r', '>')
+                redis.call('RENAME', 'r', 's')
+                local all = redis.pcall('XRANGE', 's', '-', '+')
+                return {read[1][2], all, redis.call('XCLAIM', 's', 'g', 'd', 0, 1, 2), redis.call('DEL', 's')}
+                """, "0");
+            client.flush();
+            stall.awaitLoad();
+            assertThat(server.node().longScriptLocks().isAnyHeld()).isTrue();
+            assertThat(server.call("PING")).isEqualTo("PONG");
+        }
+        assertThat(client.receive()).isEqualTo(List.of(entries(0, 9), entries(0, EVENTS), entries(0, 2), 1L));
+    }
+
+    @Test
+    void scriptThatCannotBeSuspendedGetsItsEvents() throws IOException {
+        String script = "redis.call('INCR','n');return(redis.call('XRANGE','r','-','+'))";
+        assertThat(exec("EVAL " + script + " 0").getFirst()).isEqualTo(entries(0, EVENTS));
+        for (String around : List.of(
+                "return select(2, pcall(function() BODY end))",
+                "return setmetatable({}, {__index = function() BODY end}).events")) {
+            assertThat(server.eval(around.replace("BODY", script))).isEqualTo(entries(0, EVENTS));
+        }
+    }
+
+    @Test
+    void scriptThatCatchesAFailedReadCanOnlyPutBack() throws IOException {
+        server.call("XGROUP CREATE r g 0");
+        server.call("RPUSH jobs job");
+        try (var _ = server.stall()) {
+            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            for (String read : List.of("XRANGE r - +", "DUMP r", "XREADGROUP GROUP g c STREAMS r >")) {
+                String arguments = "('" + read.replace(" ", "','") + "') ";
+                for (String script : List.of(
+                        "redis.pcall" + arguments,
+                        "redis.call('INCR', 'n') redis.call" + arguments,
+                        "local job = redis.call('LPOP', 'jobs') redis.pcall" + arguments
+                                + "redis.call('LPUSH', 'jobs', job)")) {
+                    assertThat(server.eval(script + " return redis.call('XTRIM', 'r', 'MAXLEN', 0)"))
+                            .as(script)
+                            .asString()
+                            .contains("HISTORYUNREADABLE");
+                }
+            }
+        }
+        assertThat(server.call("XLEN r")).isEqualTo((long) EVENTS);
+        assertThat(server.call("LLEN jobs")).isEqualTo(1L);
     }
 
     @Test
@@ -131,7 +182,10 @@ class HistoryReadsTest extends SealedRoomFixture {
 
     @Test
     void diskThatHangsHoldsUpOnlyTheFirstScript(@TempDir Path folder) throws IOException {
-        String script = "redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '1', '1')";
+        // A script cannot be suspended within a coroutine.
+        String script =
+                "redis.call('INCR', 'n') return coroutine.wrap(function() return redis.pcall('XRANGE', 'r', '1', '1')"
+                        + " end)()";
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("r", EVENTS);
             try (var _ = own.stall()) {

@@ -340,7 +340,7 @@ final class TransactionHandlers {
         int size = out.size();
         access.transaction().beginStep();
         try {
-            if (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains)) {
+            if (spec.writes() && !unread.isEmpty() && mayChangeAny(planned, unread)) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
@@ -362,6 +362,12 @@ final class TransactionHandlers {
                 planned.names().forEach(name -> unread.add(Bytes.of(name)));
             }
         }
+    }
+
+    private static boolean mayChangeAny(PlannedStep planned, Set<Bytes> names) {
+        return planned.effective().isScriptThatMayWrite()
+                || (planned.effective().writes() && planned.names().isEmpty())
+                || planned.names().stream().map(Bytes::of).anyMatch(names::contains);
     }
 
     private void handle(CommandCall call, PlannedStep planned, JsonResultEncoder out) {

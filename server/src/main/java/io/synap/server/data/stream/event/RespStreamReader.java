@@ -125,7 +125,9 @@ public final class RespStreamReader {
                 return write.get();
             }
             TransactionDryRun dryRun = access.transaction().dryRun();
-            limits.ensureRooms(call.loop().node().engine(), dryRun == null ? 1 : dryRun.createsRoom(call.nameAt(room)));
+            int added = dryRun == null ? 1 : dryRun.createsRoom(call.nameAt(room));
+            limits.ensureRooms(
+                    call.loop().node().engine(), added - access.transaction().overshoot());
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
                 var _ = rooms.configure(call.nameAt(room), Mode.CREATE, defaults);
