@@ -45,7 +45,7 @@ final class LeaderStallWatchdog {
             RaftLog log = member.getRaftLog();
             boolean waitsForLeader = log.getFlushIndex() > applied
                     ? log.getLastCommittedIndex() > applied
-                    : isQuorumAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
+                    : isAnyAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
             String reason = afterSecond(member.getInfo().isLeaderReady(), applied, waitsForLeader);
             if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
                 LOG.warn(
@@ -60,9 +60,12 @@ final class LeaderStallWatchdog {
         });
     }
 
-    /** Whether the followers could commit an entry that the leader's disk lacks. An election does not help if their disks stall too. */
-    static boolean isQuorumAhead(Collection<Long> matchIndexes, long flushIndex) {
-        return 2 * matchIndexes.stream().filter(each -> each > flushIndex).count() > matchIndexes.size() + 1;
+    /**
+     * Whether a follower has stored an entry that the leader's disk lacks. An election does not help if all disks stall. One follower is
+     * enough, because the others may wait for earlier entries, which the leader cannot read from its disk.
+     */
+    static boolean isAnyAhead(Collection<Long> matchIndexes, long flushIndex) {
+        return matchIndexes.stream().anyMatch(each -> each > flushIndex);
     }
 
     /**

@@ -22,12 +22,11 @@ final class LeaderStallWatchdogTest {
     }
 
     @Test
-    void stallCountsOnlyIfAQuorumOfFollowersIsAhead() {
-        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(8L, 9L), 7)).isTrue();
-        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(7L, 9L), 7)).isFalse();
-        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(0L, 8L, 8L, 8L), 7))
+    void stallCountsOnlyIfAFollowerIsAhead() {
+        assertThat(LeaderStallWatchdog.isAnyAhead(List.of(7L, 7L), 7)).isFalse();
+        assertThat(LeaderStallWatchdog.isAnyAhead(List.of(2L, 8L), 7))
+                .as("while the other follower catches up")
                 .isTrue();
-        assertThat(LeaderStallWatchdog.isQuorumAhead(List.of(9L), 7)).isFalse();
     }
 
     @Test

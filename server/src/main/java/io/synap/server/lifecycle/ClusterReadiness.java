@@ -38,8 +38,10 @@ final class ClusterReadiness {
     @Nullable
     String problem() {
         ShardGroupTopology groups = node.groups();
-        boolean hasShards =
-                groups.served() != 0 || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
+        // A spare polls no other group, and forwards to its leader.
+        boolean hasShards = log == null
+                || groups.servesAny()
+                || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
         boolean hadShards = shards.observe(hasShards);
         boolean hadLeader = leader.observe(!node.isBehindLeader() || leadership.otherLeader() != null);
         if (leadership.links().isReloading()) {
@@ -54,6 +56,9 @@ final class ClusterReadiness {
         }
         if (log != null && log.commitWaitNanos(clock.getAsLong()) >= ReadinessGracePeriod.NANOS) {
             return "this leader cannot commit; check the disks of the members";
+        }
+        if (groups.recognition().isCopy() && !groups.servesAny()) {
+            return groups.describeCopy();
         }
         if (!hasShards && ClusterTopology.omitsOwnGroup(groups.list())) {
             return "group " + groups.self() + " does not belong to the cluster; if it was removed, stop this node";

@@ -294,7 +294,7 @@ final class HttpWiring implements ServerAdmin {
         }
         ShardGroupTopology groups = storage.node().groups();
         if (groups.recognition().isCopy()) {
-            return new Readiness(groups.served() != 0, groups.describeCopy());
+            return new Readiness(groups.servesAny(), groups.describeCopy());
         }
         NodePersistence persistence = storage.persistence();
         if (persistence == null) {

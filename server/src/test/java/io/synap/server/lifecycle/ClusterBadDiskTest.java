@@ -101,10 +101,13 @@ class ClusterBadDiskTest {
     @Tag("nightly")
     void hungLeaderIsReplacedAndLosesNothing() throws Exception {
         assertThat(redis(leader, "INCR", "count")).isEqualTo("1");
+        long term = term();
+        var sessions = cluster.tracker(leader).sessionClient();
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), SlowRaftDisk.HUNG_MILLIS)) {
             var drain = cluster.request(followers.getFirst(), "POST", "/cluster/drain", "{'node':'" + leader + "'}");
 
             assertThat(drain.join().body()).contains("\"changed\":true");
+            assertThat(sessions).as("the successor fences this term").hasFieldOrPropertyWithValue("term", term);
             assertThat(redis(followers.getFirst(), "INCR", "count")).isEqualTo("2");
             Eventually.untilAskingRarely(() -> !isReady(leader));
         }
@@ -155,6 +158,11 @@ class ClusterBadDiskTest {
     void leaderBelowItsReserveHandsOverAndIsNoTargetOfDrains() throws Exception {
         Objects.requireNonNull(cluster.node(leader).history().store())
                 .change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        Eventually.until(() -> !cluster.node(leader).history().hasDiskSpace());
+        assertThat(cluster.node(leader).history().needsDiskSpace()).isFalse();
+        var _ = cluster.request(leader, "PUT", "/streams/room", "{'retention':{'memory_bytes':1}}")
+                .join();
+        var _ = redis(leader, "XADD", "room", "*", "field", "value");
         awaitTransferMetric("disk_reserve");
 
         for (int i = 0; i < VOTERS.size(); i++) {

@@ -194,7 +194,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             return;
         }
         boolean isSlow = !diskLatencies().fasterQuorum().isEmpty();
-        Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, !runs.hasDiskSpace());
+        boolean isBelowReserve = !runs.hasDiskSpace() && node.history().needsDiskSpace();
+        Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
             diskTransfer = transferAsync(new Request(reason)).exceptionally(failed -> {
                 // All members of a cluster can stay below their reserve for a long time.

@@ -135,6 +135,8 @@ final class LeadershipTransfer {
         boolean leads = committed || raftNode.status().leader().equals(status.leader());
         boolean waitsForOwnDisk = !committed && !disks.fasterQuorum().isEmpty();
         if (request.reason() != Reason.SHUTDOWN && (!leads || waitsForOwnDisk)) {
+            // This member will not answer its requests to other shard groups, so the successor must fence them.
+            sessions.leadsIn(status.term());
             // This ends the read lease, for which the successor of a transfer does not wait.
             log.stepDown(new IOException("its last entries were not committed in time"));
             // If no successor takes over, the reload ends the leadership.

@@ -81,6 +81,7 @@ final class RestoredGroupFence {
             writer.storeRecord(RECORD, raft.id());
             fence(false);
         }
+        node.groups().setLeaderFenced(!others.isEmpty() && node.records().get(RECORD) != null && !isCurrent());
     }
 
     private boolean isCurrent() {

@@ -59,6 +59,7 @@ public final class NodeHistory {
     private volatile Predicate<RunId> isLost = _ -> false;
     private volatile @Nullable FileRunStore store;
     private volatile long readTimeoutMillis;
+    private volatile boolean hasRefusedAppend;
 
     /** The last load for which a transaction has waited in vain. */
     private volatile @Nullable HistoryLoad overdue;
@@ -105,6 +106,11 @@ public final class NodeHistory {
     public boolean hasDiskSpace() {
         FileRunStore files = store;
         return files != null && files.hasDiskSpace() && fullMember.isEmpty();
+    }
+
+    /** Whether clients depend on the disk reserve. A room that has refused all appends has no events to show that. */
+    public boolean needsDiskSpace() {
+        return hasRefusedAppend || isUsed();
     }
 
     /** Null without persistence. */
@@ -261,6 +267,7 @@ public final class NodeHistory {
             shard.unlock();
         }
         if (isDiskFull) {
+            hasRefusedAppend = true;
             String member = fullMember;
             throw LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,

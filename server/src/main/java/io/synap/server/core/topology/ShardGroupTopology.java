@@ -65,6 +65,7 @@ public final class ShardGroupTopology {
     private volatile String list = "";
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
+    private volatile boolean isLeaderFenced;
 
     private volatile ScatterGather scatterGather = ScatterGather.NONE;
     private volatile IntConsumer suspectListener = _ -> {};
@@ -238,6 +239,16 @@ public final class ShardGroupTopology {
     /** The shards that this node serves; bit i is shard i. */
     public long served() {
         return ~remoteShards.get();
+    }
+
+    /** Whether the leader of this group serves a shard. */
+    public boolean servesAny() {
+        return served() != 0 && !isLeaderFenced;
+    }
+
+    /** Sets whether this group was restored, and waits for the other groups. Only its leader fences the shards. */
+    public void setLeaderFenced(boolean fenced) {
+        isLeaderFenced = fenced;
     }
 
     /** Whether this group has a shard that it does not serve, because it is leaving or fenced. */
