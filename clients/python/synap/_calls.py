@@ -383,7 +383,8 @@ class Calls:
     def _conclude(call: Call, error: SynapError | None) -> None:
         """An error that says "nothing has happened" is replaced if an attempt may have been executed."""
         may_have_written = (call.in_flight or call.in_doubt) and call.name not in READS
-        if error and may_have_written and (error.retry_is_safe or isinstance(error, InvalidRequestError)):
+        is_of_hook = error is not None and call.in_doubt and error.code in ("HOOK_REFUSED", "HOOK_FAILED")
+        if error and may_have_written and (error.retry_is_safe or is_of_hook or isinstance(error, InvalidRequestError)):
             error = IndeterminateError(error.code, f"{error.message}; {call.name} may have been executed")
         call.error, call.done = error, True
         if call.on_done:

@@ -71,6 +71,15 @@ class CallTest(ClientTest):
         self.assertEqual([deliver(each) for each in originals], [None, "SESSION_NUMBER_PASSED"])
         self.assertEqual(self.client.kv.get(self.name), "later")
 
+    def test_hook_that_refuses_a_retry_leaves_the_outcome_unknown(self) -> None:
+        calls, call = Calls(lambda: None, BACKOFF, 1024), Call("stream.publish", {"room": self.name})
+        calls.add(call)
+        calls.next_message()
+        calls.connection_lost("the test has ended it")
+        calls.next_message()
+        calls.answered({"request_id": call.id, "success": False, "code": "HOOK_FAILED", "error": "no answer"}, "")
+        self.assertIsInstance(call.error, IndeterminateError)
+
     def test_write_that_the_member_could_not_repeat_is_not_repeated(self) -> None:
         self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"LEADER_LOST")
         with self.fails(IndeterminateError, "LEADER_LOST"):

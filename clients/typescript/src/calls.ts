@@ -282,7 +282,7 @@ export class Calls implements LinkUser {
       this.#interrupted(call, error);
     } else if (PASSING.test(error.code) || (call.doubt && error.retryIsSafe)) {
       call.sent = false;
-    } else if (call.doubt && /^(UNAUTHENTICATED|NO_PERMISSION)$/.test(error.code)) {
+    } else if (call.doubt && /^(UNAUTHENTICATED|NO_PERMISSION|HOOK_REFUSED|HOOK_FAILED)$/.test(error.code)) {
       return this.#fail(call, { code: error.code, message: error.message });
     } else {
       return call.finish(error);

@@ -33,6 +33,14 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     expect(JSON.stringify(await synap.command('queue.stats', { queue: key }))).toContain('"paused":false');
   });
 
+  test('a hook that refuses a retry leaves the outcome unknown', async () => {
+    const [synap, proxy] = await proxied({ transport });
+    proxy.renameError('QUEUE_NOT_FOUND', 'HOOK_FAILED');
+    proxy.cutBefore('HOOK_FAILED');
+    const published = synap.command('queue.publish', { queue: name(), payload: 'x' });
+    await expect(published).rejects.toMatchObject({ code: 'HOOK_FAILED', outcomeUnknown: true });
+  });
+
   test('a write without a session is not repeated, and its error says so', async () => {
     const [synap, proxy] = await proxied({ transport });
     proxy.cutBefore('subscribers_matched');

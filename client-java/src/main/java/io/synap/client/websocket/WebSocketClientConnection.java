@@ -192,6 +192,8 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                 && flight.call.command().isOrdered()
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
                         || reason.is(ErrorCode.NO_PERMISSION)
+                        || reason.is(ErrorCode.HOOK_REFUSED)
+                        || reason.is(ErrorCode.HOOK_FAILED)
                         || reason.is(ErrorCode.UNAUTHENTICATED));
     }
 

@@ -26,6 +26,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What happens to calls whose answers do not arrive. */
 @Timeout(60)
@@ -134,11 +136,12 @@ final class LostConnectionTest {
         }
     }
 
-    @Test
-    void aRepeatWithoutPermissionLeavesTheFirstAttemptUnknown() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"NO_PERMISSION", "HOOK_REFUSED", "HOOK_FAILED"})
+    void aRepeatWithoutPermissionLeavesTheFirstAttemptUnknown(String refusal) throws Exception {
         Script lost = wire -> wire.performHandshake().next();
         Script refusing = wire -> {
-            wire.fail(wire.performHandshake().next().id(), "NO_PERMISSION");
+            wire.fail(wire.performHandshake().next().id(), refusal);
             wire.answerAll();
         };
         try (ScriptedServer server = new ScriptedServer(lost, refusing);

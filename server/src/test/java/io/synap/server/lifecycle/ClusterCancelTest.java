@@ -195,6 +195,23 @@ class ClusterCancelTest {
     }
 
     @Test
+    void retryOfAnExecutedPopIsNotCancelledByAFollower() throws Exception {
+        String pop = "{'command':'list.blpop','request_id':1,'session':'" + "3".repeat(32)
+                + "','number':1,'payload':{'keys':['{near}retried'],'wait_ms':80000},'attempt':";
+        push("{near}retried");
+        JsonWebSocketClient first = cluster.socket(leader, "/ws");
+        first.sendMessage(pop + "1}");
+        succeeded(first.next());
+
+        // The link is not open yet.
+        JsonWebSocketClient second = cluster.socket(follower, "/ws");
+        second.sendMessage(pop + "2}");
+        cancel(second, 1);
+
+        assertOneOutcome(readByIds(second, 2), 1, false);
+    }
+
+    @Test
     void waitEndsAlthoughTheRepliesOfItsCancelAreLost() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");

@@ -53,24 +53,40 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void rejectedWriteDoesNotSucceedAfterALaterOne() throws Exception {
-        call("kv.set", "{'key':'{far}lock','value':'held'}");
+    void forgottenNoOpDoesNotSucceedAfterALaterWrite() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket =
                 cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.get", "{'key':'{far}lock'}");
         proxy.stall(FaultProxy.From.SERVER);
         String rest = ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','value':'mine'}}";
-        socket.sendMessage("{'command':'kv.setnx','number':1" + rest);
-        socket.sendMessage("{'command':'kv.del','number':2" + rest);
-        Eventually.until(() -> call("kv.get", "{'key':'{far}lock'}").isNull());
+        socket.sendMessage("{'command':'kv.getdel','attempt':1,'number':1" + rest);
+        socket.sendMessage("{'command':'kv.set','attempt':1,'number':2" + rest);
+        Eventually.until(() -> !call("kv.get", "{'key':'{far}lock'}").isNull());
 
         proxy.reset();
         proxy.heal();
 
         assertNext(socket, "LEADER_LOST");
         succeeded(socket.next());
-        assertThat(call("kv.get", "{'key':'{far}lock'}").isNull()).isTrue();
+        assertThat(call("kv.get", "{'key':'{far}lock'}").isNull()).isFalse();
+    }
+
+    @Test
+    void nextLeaderRemembersANoOp() throws Exception {
+        String delete = "{'command':'kv.del','session':'" + "2".repeat(32)
+                + "','number':1,'payload':{'key':'{near}late'},'attempt':";
+        String follower = cluster.followers().getFirst();
+        JsonWebSocketClient socket = cluster.socket(follower, "/ws");
+        socket.sendMessage(delete + "2}");
+        JsonNode reply = succeeded(socket.next());
+        cluster.transferTo(follower);
+        call("kv.set", "{'key':'{near}late','value':'later'}");
+
+        socket.sendMessage(delete + "1}");
+
+        assertThat(succeeded(socket.next())).isEqualTo(reply);
+        assertThat(call("kv.get", "{'key':'{near}late'}").isNull()).isFalse();
     }
 
     @Test

@@ -229,7 +229,7 @@ class MemberClientsTest {
         proxy.heal();
 
         assertNext(numbered, "kv.get", "LEADER_LOST");
-        assertNext(numbered, "\"1\"", "LEADER_LOST");
+        assertThat(succeeded(numbered.next()).toString()).contains("false");
         succeeded(numbered.next());
         succeeded(numbered.next());
         assertNext(plain, "LEADER_LOST");

@@ -175,16 +175,34 @@ public final class CommandExecutor {
             }
             if (reply.isRepeat()) {
                 session.checkOrder(node.engine());
-            } else if (reply.attempt.isFirst()) {
-                session.markFirstAttempt();
+            }
+            if (reply.isRetry()) {
+                session.markRetry();
             }
             runner.within(reply, session);
+            classifyNoOps(reply, command);
         } else if (!reply.attempt.retryId().isNone() && command.writes()) {
             if (command.retry() == RetrySafety.FREELY) {
                 access.lateAttempts().fence(reply.attempt);
             } else {
                 access.lateAttempts().fenceAtStart(reply.attempt);
             }
+        }
+    }
+
+    /**
+     * Decides whether a numbered request is remembered if it changes nothing. A first attempt needs that too: the retry of a delete that
+     * found no key would remove the value of the write that was pipelined behind it. Commands that clients poll with are exempt.
+     *
+     * @param command the command of the request, or the Redis command that it carries
+     */
+    public static void classifyNoOps(PendingReply reply, CommandSpec command) {
+        if (reply.session != null) {
+            boolean isPolled = command.returnsData()
+                    || command.isScriptThatMayWrite()
+                    || command.name().equals("limit.take");
+            reply.session.forgetsNoOps(
+                    !command.mayWrite() || (isPolled && reply.attempt.isFirst() && !reply.isRepeat()));
         }
     }
 

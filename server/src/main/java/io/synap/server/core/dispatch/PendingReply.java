@@ -125,6 +125,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         attempt = sent;
     }
 
+    /** Whether the client or a member is known to have sent an earlier attempt. */
+    public final boolean isRetry() {
+        return isRepeat() || attempt.number() > 1;
+    }
+
     /** Starts the timeout for log capacity and memory, once. It counts from the request's arrival, unless the handler has begun. */
     final void startCapacityTimeout(long nowNanos, long timeoutNanos) {
         if (capacityDeadlineNanos == 0) {
@@ -204,7 +209,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     /** Whether a request is refused with this code before its session is looked up, so an earlier attempt may have been executed. */
     public static boolean precedesDeduplication(ErrorCode code) {
-        return code.retryIsSafe() || code.httpStatus() == 401 || code == ErrorCode.NO_PERMISSION;
+        return code.retryIsSafe()
+                || code.httpStatus() == 401
+                || code == ErrorCode.NO_PERMISSION
+                || code == ErrorCode.HOOK_REFUSED
+                || code == ErrorCode.HOOK_FAILED;
     }
 
     /** The client as hooks describe it; null if none has needed that. */

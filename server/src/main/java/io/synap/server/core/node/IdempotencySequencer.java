@@ -20,7 +20,8 @@ public final class IdempotencySequencer {
     private final long answeredBelow;
     private int parts;
     private boolean overtaken;
-    private boolean firstAttempt;
+    private boolean forgetsNoOps;
+    private boolean retry;
 
     /** The shards that the handler has used; bit i is shard i. */
     private long usedShards;
@@ -55,8 +56,8 @@ public final class IdempotencySequencer {
     }
 
     /**
-     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. The rejection of a
-     * first attempt is not remembered: a rejected SETNX would succeed after the DEL that followed it. No shard may be locked.
+     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. Not every no-op is
+     * remembered: an empty GETDEL would remove the value of the SET that followed it. No shard may be locked.
      */
     public void checkOrder(StorageEngine engine) {
         boolean known = false;
@@ -86,13 +87,22 @@ public final class IdempotencySequencer {
         return new IdempotencySessionId(session.high() + number, ~session.low());
     }
 
-    /** Declares that no earlier attempt exists, so the request need not be remembered if it changes nothing. */
-    public void markFirstAttempt() {
-        firstAttempt = true;
+    /** Sets whether the request is forgotten if it changes nothing. */
+    public void forgetsNoOps(boolean forgets) {
+        forgetsNoOps = forgets;
     }
 
-    boolean mayBeRepeat() {
-        return !firstAttempt;
+    boolean forgetsNoOps() {
+        return forgetsNoOps;
+    }
+
+    /** Declares that an earlier attempt was sent. */
+    public void markRetry() {
+        retry = true;
+    }
+
+    boolean isRetry() {
+        return retry;
     }
 
     void addUsedShards(long shards) {

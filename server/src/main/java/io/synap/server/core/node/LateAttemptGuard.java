@@ -24,20 +24,27 @@ import org.jspecify.annotations.Nullable;
 public final class LateAttemptGuard {
     private final DataNode node;
     private final ShardAccessor access;
+    private final WriteAdmissionControl admission;
     private final OperationOutcome outcome = new OperationOutcome();
     private final NativeBuffer buffer = new NativeBuffer(EncodedOperation.PREFIX_BYTES_MAX);
 
     /** Null unless the present command is a write with a retry ID. */
     private @Nullable RequestAttempt fenced;
 
-    LateAttemptGuard(DataNode node, ShardAccessor access) {
+    LateAttemptGuard(DataNode node, ShardAccessor access, WriteAdmissionControl admission) {
         this.node = node;
         this.access = access;
+        this.admission = admission;
     }
 
-    /** Whether the request is remembered even if it changes nothing. */
+    /**
+     * Whether the request is remembered even if it changes nothing. On a full disk only a retry is, because clients that poll would use up
+     * the space that is reserved for deletes.
+     */
     public boolean remembersNoOps(IdempotencySequencer request) {
-        return request.mayBeRepeat() && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS);
+        return !request.forgetsNoOps()
+                && (request.isRetry() || admission.hasDiskSpace())
+                && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS);
     }
 
     /** Remembers the operation that a locked shard has just executed, if it changed nothing. */

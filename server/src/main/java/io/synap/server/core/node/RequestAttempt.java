@@ -26,6 +26,11 @@ public record RequestAttempt(IdempotencySessionId retryId, long number) {
         return new RequestAttempt(retryId, number);
     }
 
+    /** This attempt when a member sends it again, so that it is not the first. */
+    public RequestAttempt repeated() {
+        return new RequestAttempt(retryId, Math.max(2, number));
+    }
+
     /** Whether the client has sent no earlier attempt. */
     public boolean isFirst() {
         return number == 1;

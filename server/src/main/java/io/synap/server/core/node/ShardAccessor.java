@@ -108,9 +108,9 @@ public final class ShardAccessor {
         this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
-        this.lateAttempts = new LateAttemptGuard(node, this);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.history = new HistoryReader(this);
+        this.lateAttempts = new LateAttemptGuard(node, this, admission);
         this.batches = new ShardBatchWriter(node, this, admission, session);
         tick();
     }

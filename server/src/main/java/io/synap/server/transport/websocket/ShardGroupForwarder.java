@@ -118,7 +118,7 @@ final class ShardGroupForwarder {
     }
 
     /**
-     * Cancels a request that no node has executed. A repeat is left to the next leader, which may remember its result.
+     * Cancels a request that no node has executed. A retry is left to the leader, which may remember its result.
      *
      * @throws LeaderRequiredException if another node has the request, so that the cancel is forwarded there
      */
@@ -128,7 +128,7 @@ final class ShardGroupForwarder {
             cancel.cancelTarget = target.number();
             throw new LeaderRequiredException();
         }
-        if (request == null || target.isRepeat()) {
+        if (request == null || target.isRetry()) {
             return false;
         }
         fail(target.number(), ErrorCode.CANCELLED);

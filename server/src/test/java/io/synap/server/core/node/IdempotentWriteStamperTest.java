@@ -166,10 +166,10 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void theFailedConditionOfAFirstAttemptIsDecidedAnew() {
+    void aFailedConditionThatIsForgottenIsDecidedAnew() {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
-        first.markFirstAttempt();
+        first.forgetsNoOps(true);
         access.within(first);
         assertThat(writeAll(true, "a", "b")).isFalse();
         within(1);

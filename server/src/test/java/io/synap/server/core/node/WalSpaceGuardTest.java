@@ -9,18 +9,22 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;
+import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
 import io.synap.server.data.feed.BlockingFsyncFileStore;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -77,6 +81,29 @@ final class WalSpaceGuardTest {
                         .isEqualTo(100L * i);
             }
             assertThat(access.hasLogSpace(EXTERNAL_BYTES)).isFalse();
+        }
+    }
+
+    @Test
+    void onlyTheNoOpOfARetryUsesTheSpaceThatIsReservedForDeletes() throws IOException {
+        try (StorageEngine engine = engine();
+                NodePersistence persistence = open(engine, new DiskFileStore())) {
+            WriteAheadLog full = (WriteAheadLog) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {WriteAheadLog.class},
+                    (_, method, arguments) -> method.getName().equals("capacity")
+                            ? LogCapacity.REMOVALS_ONLY
+                            : method.invoke(persistence.log(), arguments));
+            DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+            LateAttemptGuard guard = new DataNode(
+                            engine, full, true, budget, Clock.systemUTC(), new SplittableRandom(1))
+                    .newAccess()
+                    .lateAttempts();
+            IdempotencySequencer request = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
+
+            assertThat(guard.remembersNoOps(request)).isFalse();
+            request.markRetry();
+            assertThat(guard.remembersNoOps(request)).isTrue();
         }
     }
 

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The retry of a request is answered, others write, and then the original arrives. It must change nothing. */
 @Timeout(120)
@@ -48,6 +50,7 @@ final class LateAttemptTest {
         - | redis.call {'args':['DEL','%']} | kv.set {'key':'%','value':'v'} | kv.exists {'key':'%'} | 'exists':true
         - | script.eval {'script':'return redis.call(ARGV[1],KEYS[1])','keys':['%'],'args':['del']} | kv.set {'key':'%','value':'v'} | kv.exists {'key':'%'} | 'exists':true
         kv.set {'key':'%','value':'v'} | transaction.run {'watch':{'%':0},'commands':[{'command':'kv.incr','payload':{'key':'%'}}]} | kv.del {'key':'%'} | kv.exists {'key':'%'} | 'exists':false
+        queue.create {'queue':'%','max_depth':1}; queue.publish {'queue':'%','payload':'x'} | transaction.run {'commands':[{'command':'kv.incr','payload':{'key':'%k'}},{'command':'queue.publish','payload':{'queue':'%','payload':'y'}}]} | queue.purge {'queue':'%'} | kv.exists {'key':'%k'} | 'exists':false
         - | queue.publish {'queue':'%','payload':'x'} | queue.create {'queue':'%'} | queue.len {'queue':'%'} | 'depth':0
         queue.create {'queue':'%'} | queue.ack {'queue':'%','receipts':['1-1']} | queue.publish {'queue':'%','payload':'x'}; queue.receive {'queue':'%','consumer':'c'} | queue.stats {'queue':'%'} | 'acked':0
         - | stream.publish {'room':'%','event':'e'} | stream.create {'room':'%'} | stream.consume {'room':'%'} | 'next_offset':0
@@ -227,18 +230,48 @@ final class LateAttemptTest {
     }
 
     @Test
-    void firstAttemptsThatChangeNothingAreNotRemembered() throws IOException {
+    void firstAttemptsOfPollsAreNotRemembered() throws IOException {
         var sessions = TestServer.node(server)
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
                 .sessions();
         long before = sessions.count();
 
-        ask(numbered() + "'attempt':1,", "kv.del {'key':'idle'}");
+        ask(numbered() + "'attempt':1,", "list.lpop {'key':'idle'}");
+        ask(numbered() + "'attempt':1,", "redis.call {'args':['LPOP','idle']}");
+        ask(numbered() + "'attempt':1,", "script.eval {'script':'return 1','keys':['idle']}");
+        ask(numbered() + "'attempt':1,", "limit.take {'key':'idle','rate':1,'quantity':5}");
         ask(numbered() + "'attempt':1,", "list.blpop {'keys':['idle'],'wait_ms':1}");
         ask("'retry_id':'" + nextId() + "','attempt':1,", "kv.getex {'key':'idle','ttl':1}");
 
         assertThat(sessions.count()).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "kv.del {'key':'%'}",
+                "kv.mdel {'keys':['%','%2']}",
+                "hash.del {'key':'%','fields':['f']}",
+                "redis.call {'args':['DEL','%']}"
+            })
+    void aRetriedPipelineDoesNotDeleteItsOwnWrite(String delete) throws IOException {
+        String key = nextId();
+        for (int attempt = 1; attempt <= 2; attempt++) {
+            String envelope = "'session':'" + key + "','attempt':" + attempt;
+            assertThat(ask(envelope + ",'number':1,", delete.replace("%", key))).startsWith("{");
+            ask(envelope + ",'number':2,", "redis.call {'args':['HSET','" + key + "','f','v']}");
+        }
+        assertThat(ask("", "kv.exists {'key':'" + key + "'}")).contains("'exists':true");
+    }
+
+    @Test
+    void aNumberedReadWithALargeReplyCanBeRetried() throws IOException {
+        succeed("kv.set {'key':'large','value':'" + "x".repeat(20_000) + "'}");
+        String request = numbered();
+        for (int attempt = 1; attempt <= 2; attempt++) {
+            assertThat(ask(request, "redis.call {'args':['GET','large']}")).contains("xxx");
+        }
     }
 
     @Test

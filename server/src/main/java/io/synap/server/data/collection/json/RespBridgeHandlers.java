@@ -175,6 +175,7 @@ public final class RespBridgeHandlers {
         boolean isEncoded = call.payload().has(CollectionDescriptors.RESP);
         if (!access.isInTransaction()) {
             loop.control().check(spec, loop.current());
+            CommandExecutor.classifyNoOps(loop.current(), spec);
         }
         if (runsOutsideShards(spec)) {
             loop.fenceEarlierAttempts();

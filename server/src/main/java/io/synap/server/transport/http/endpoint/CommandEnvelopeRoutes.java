@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.IdempotencySequencer;
+import io.synap.server.core.node.RequestAttempt;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -48,9 +49,8 @@ public final class CommandEnvelopeRoutes {
         exchange.enclosed(requestId);
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
-        if (!exchange.isRepeatedByMember()) {
-            exchange.attempt(CommandEnvelope.attempt(JsonObjectReader.of(envelope)));
-        }
+        RequestAttempt attempt = CommandEnvelope.attempt(JsonObjectReader.of(envelope));
+        exchange.attempt(exchange.isRepeatedByMember() ? attempt.repeated() : attempt);
         DurabilityRequirement asked = DurabilityRequirement.of(JsonObjectReader.of(envelope));
         if (!asked.equals(DurabilityRequirement.DEFAULT)) {
             exchange.durability = asked;
