@@ -177,7 +177,13 @@ final class HttpLeaderForwarder {
                 if (!isGone(exchange)) {
                     RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, passed + "+");
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
-                    open(exchange, leader, options, HttpLeaderForwarder::sendBody, again, () -> repeat(exchange, shard, again));
+                    open(
+                            exchange,
+                            leader,
+                            options,
+                            HttpLeaderForwarder::sendBody,
+                            again,
+                            () -> repeat(exchange, shard, again));
                 }
             }
         });
