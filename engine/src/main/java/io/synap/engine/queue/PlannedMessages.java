@@ -1,6 +1,10 @@
 package io.synap.engine.queue;
 
 import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.QueueOperationCodec;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +24,24 @@ public final class PlannedMessages {
         this.queue = queue;
     }
 
-    /** Adds the messages of a PUBLISH. Returns why the queue would reject them after the earlier ones; null if it would not. */
+    /** Adds the messages of a PUBLISH or REDRIVE. Returns why the queue would reject them after the earlier ones; null if it would not. */
     public @Nullable ErrorCode add(long operation, long now) {
-        return publisher.refuse(queue, operation, now, this);
+        return EncodedOperation.type(operation) == OperationType.QUEUE_REDRIVE
+                ? addDeadLetters(operation)
+                : publisher.refuse(queue, operation, now, this);
+    }
+
+    private @Nullable ErrorCode addDeadLetters(long operation) {
+        Set<Long> redriven = new HashSet<>();
+        for (int at = 0; at < EncodedOperation.valueLength(operation); at += Long.BYTES) {
+            long id = RawMemory.getLong(EncodedOperation.value(operation) + at) & ~QueueOperationCodec.WITHOUT_TTL;
+            if (queue.letters.find(id) != 0 && redriven.add(id)) {
+                if (queue.isFullWith(count)) {
+                    return ErrorCode.QUEUE_FULL;
+                }
+                count++;
+            }
+        }
+        return null;
     }
 }

@@ -189,9 +189,14 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** Whether it accepts no more messages. */
     boolean isFull() {
+        return isFullWith(0);
+    }
+
+    /** As {@link #isFull}, after this number of further messages. Their bytes do not count. */
+    boolean isFullWith(long messages) {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
-        return (depthMax > 0 && depth() >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
+        return (depthMax > 0 && depth() + messages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
     }
 
     boolean exceedsBounds() {

@@ -16,9 +16,14 @@ import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +89,7 @@ class RedisPermissionTest {
                 Map.of(),
                 List.of(
                         "persistence.enabled=false",
-                        "http.enabled=false",
+                        "http.port=0",
                         "resp.port=0",
                         "pubsub.notify_keyspace_events=KEA"));
         server = TestServer.start(config);
@@ -237,6 +242,42 @@ class RedisPermissionTest {
             assertThat(client.call(request)).asString().contains(error);
             assertThat(client.call("EXEC")).asString().contains("EXECABORT");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DEL guarded", "UNLINK absent guarded"})
+    void aMissingPermissionOnARoomLeavesATransactionWithoutEffect(String removal) throws Exception {
+        try (RespClient admin = client("admin");
+                RespClient client = client("keys");
+                HttpClient http = HttpClient.newHttpClient()) {
+            admin.call("XADD", "guarded", "*", "f", "v");
+            admin.call("SET", "job", "1");
+            assertThat(exec(client, "DEL job", removal)).contains("EXECABORT", "NOPERM");
+            assertThat(exec(client, removal, "DEL job")).contains("NOPERM");
+            String steps = "{'commands':[{'command':'kv.del','payload':{'key':'job'}},"
+                    + "{'command':'redis.call','payload':{'args':['" + removal.replace(" ", "','") + "']}}]}";
+            byte[] login = ("keys:" + PASSWORD).getBytes(StandardCharsets.UTF_8);
+            HttpRequest request = HttpRequest.newBuilder(
+                            URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/api/v1/transactions"))
+                    .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
+                    .header("Content-Type", "application/json")
+                    .POST(HttpRequest.BodyPublishers.ofString(steps.replace('\'', '"')))
+                    .build();
+            assertThat(http.send(request, HttpResponse.BodyHandlers.ofString()).body())
+                    .contains("NO_PERMISSION", "guarded");
+
+            // Another database has no such room.
+            assertThat(exec(client, "DEL job", "SELECT 1", removal)).isEqualTo("[1, OK, 0]");
+            assertThat(admin.call("DEL", "guarded")).isEqualTo(1L);
+        }
+    }
+
+    private static String exec(RespClient client, String... commands) throws IOException {
+        client.call("MULTI");
+        for (String command : commands) {
+            client.call(command.split(" ", -1));
+        }
+        return String.valueOf(client.call("EXEC"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -152,6 +153,49 @@ final class RefusalBeforeChangeTest {
         assertThat(exec(commands)).startsWith("[job, ").doesNotContain("ErrorReply");
         fill();
         assertThat(run(commands)).contains("results").doesNotContain("error");
+    }
+
+    @Test
+    void redriveIntoAFullQueueRefusesTheWholeTransaction() throws IOException {
+        for (String command : List.of(
+                "QCREATE dead MAXLEN 1",
+                "QPUBLISH dead a",
+                "QRECEIVE dead c",
+                "QREJECT dead 1-1",
+                "QPUBLISH dead b",
+                "QRECEIVE dead c",
+                "QREJECT dead 2-1")) {
+            assertThat(redis.call(command.split(" ", -1))).asString().doesNotContain("ErrorReply");
+        }
+        assertThat(exec("QREDRIVE dead ID 1 2")).contains("EXECABORT");
+        assertThat(run("QPUBLISH dead c;QREDRIVE dead ID 1")).contains("QUEUE_FULL");
+        assertThat(exec("QREDRIVE dead ID 1 1 99")).startsWith("[job, [1, ");
+    }
+
+    @Test
+    void topicPublishCannotBePartOfATransaction() throws IOException {
+        assertThat(post("{'command':'list.lpop','payload':{'key':'jobs'}},{'command':'topic.publish','payload':{}}"))
+                .contains("cannot be part of a transaction");
+        assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
+    }
+
+    @Test
+    void shardWithTooManySessionsRefusesTheWholeDeletion() throws IOException {
+        String request = "{'command':'%s','payload':%s,'session':'%032x','number':1}";
+        for (int session = 1; session <= 256; session++) {
+            server.post(
+                            "/api/v1/command",
+                            request.formatted("kv.incr", "{'key':'a'}", session).replace('\'', '"'))
+                    .ok();
+        }
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(66, 0);
+            String deletion = request.formatted("kv.mdel", "{'keys':['jobs','a']}", 257);
+            assertThat(server.post("/api/v1/command", deletion.replace('\'', '"'))
+                            .text())
+                    .contains("TOO_MANY_SESSIONS");
+        }
+        assertThat(redis.call("EXISTS", "jobs", "a")).isEqualTo(2L);
     }
 
     @Test

@@ -221,6 +221,22 @@ class UnifiedKeyspaceTest {
         assertThat(call(read)).contains("2-1");
     }
 
+    @ParameterizedTest
+    @CsvSource({"XDEL kept 2-1, 2", "XADD kept MAXLEN 1 * f v, 3"})
+    void noEventIsRemovedAfterARefusedReceive(String removal, String length) throws Exception {
+        call("XADD kept 1-1 f v");
+        call("XADD kept 2-1 f v");
+        http("PUT /streams/kept/groups/g {\"from\":\"first\",\"pending_max\":1}");
+        String read = "XREADGROUP GROUP g c STREAMS kept >";
+        for (String command : List.of(read, "MULTI", read, removal, "XACK kept g 1-1")) {
+            call(command);
+        }
+
+        assertThat(call("EXEC")).contains("pending_max");
+        assertThat(call("XLEN kept")).isEqualTo(length);
+        assertThat(call(read)).contains("2-1");
+    }
+
     @Test
     void aFullGroupNamesItsLimitAndContinuesAfterItsPendingEventIsTrimmed() throws Exception {
         call("XADD full 1-1 f v");

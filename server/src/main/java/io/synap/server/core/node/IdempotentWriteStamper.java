@@ -70,6 +70,7 @@ final class IdempotentWriteStamper {
     /** Makes sure that an operation fits. A repeated one always does, because it adds nothing. */
     void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
         if (call != null
+                && !access.transaction.hasWritten()
                 && lacksHeap(node.shardOf(stamped))
                 && requestStatus(stamped, access) == RequestStatus.TOO_MANY) {
             throw refusal(RequestStatus.TOO_MANY, stamped);
@@ -106,6 +107,19 @@ final class IdempotentWriteStamper {
     void ensureNotReused(long operation, ShardAccessor access) {
         if (requestStatus(operation, access) == RequestStatus.ANOTHER) {
             throw refusal(RequestStatus.ANOTHER, operation);
+        }
+    }
+
+    /** See {@link ShardBatchWriter#admitSession}. */
+    void admitSession(long shards, ShardAccessor access) {
+        if (call == null || shards == 0) {
+            return;
+        }
+        long probe = access.lateAttempts().probe(call);
+        for (long rest = shards; rest != 0; rest &= rest - 1) {
+            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(rest)), probe) == RequestStatus.TOO_MANY) {
+                throw refusal(RequestStatus.TOO_MANY, probe);
+            }
         }
     }
 

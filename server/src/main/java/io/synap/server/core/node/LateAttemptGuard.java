@@ -153,7 +153,7 @@ public final class LateAttemptGuard {
     }
 
     /** An empty REMEMBER operation as the first part of the request. It is valid until the next call. */
-    private long probe(IdempotencySequencer request) {
+    long probe(IdempotencySequencer request) {
         long target = buffer.ensure(EncodedOperation.PREFIX_BYTES_MAX, 0);
         var _ = OperationCodec.encode(
                 new ShardControlOperation.Remember(0, Bytes.EMPTY), target + IdempotencyHeader.BYTES);

@@ -70,6 +70,13 @@ public final class RoomKeyspaceAdapter {
         }
     }
 
+    /** Whether a room has this name, whatever the rights of the client. Locks its shard. */
+    public boolean exists(long name, int length) {
+        boolean exists = access.openRoom(name, length) != null;
+        access.close();
+        return exists;
+    }
+
     boolean seesAny() {
         return rights.allowAny(PermissionDomain.STREAM, Permission.READ)
                 || rights.allowAny(PermissionDomain.STREAM, Permission.CONFIGURE);
@@ -90,7 +97,12 @@ public final class RoomKeyspaceAdapter {
 
     /** @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if it is the server's */
     public void require(Permission permission, int database, byte[] name) {
-        rights.require(PermissionDomain.STREAM, permission, name);
+        try {
+            rights.require(PermissionDomain.STREAM, permission, name);
+        } catch (SynapException denied) {
+            access.transaction.noteDeniedRoom(denied);
+            throw denied;
+        }
         access.ensureWritable(Bytes.of(name));
         if (node.serverRooms().contain(database, name)) {
             throw new RestrictionException(

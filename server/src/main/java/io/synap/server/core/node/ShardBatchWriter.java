@@ -62,6 +62,11 @@ public final class ShardBatchWriter {
         }
     }
 
+    /** @throws SynapException TOO_MANY_SESSIONS if one of these locked shards would refuse the session of the request */
+    public void admitSession(long shards) {
+        session.admitSession(shards, access);
+    }
+
     /** As {@link ShardAccessor#admit(long)}, for the size of these operations. */
     public void admit(OperationBatch batch) {
         stamp(batch);

@@ -233,6 +233,20 @@ public final class ShardTransaction {
         }
     }
 
+    /** Notes that a command on keys lacks a permission on a room. Redis would not have queued it, so no later step writes. */
+    void noteDeniedRoom(SynapException error) {
+        if (dryRun != null) {
+            dryRun.noteDeniedRoom();
+        } else if (continuesAfterErrors && refusal == null) {
+            refusal = copyOf(error);
+        }
+    }
+
+    /** Whether a receive was refused for capacity, so that a trim could remove events that were not delivered. */
+    public boolean hasRefusedReceive() {
+        return refusedReceive != null;
+    }
+
     /** @throws SynapException the error of a refused receive, if the operation could remove what that has not delivered */
     void ensureKeepsUnreceived(long operation) {
         if (refusedReceive == null) {
@@ -240,6 +254,8 @@ public final class ShardTransaction {
         }
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.ROOM_TRIM
+                || type == OperationType.ROOM_REMOVE
+                || type == OperationType.QUEUE_REMOVE
                 || type == OperationType.ROOM_DELETE
                 || type == OperationType.QUEUE_PURGE
                 || type == OperationType.QUEUE_DELETE) {

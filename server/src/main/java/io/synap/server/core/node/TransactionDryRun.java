@@ -7,6 +7,7 @@ import io.synap.engine.queue.PlannedMessages;
 import io.synap.engine.queue.Queue;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
@@ -15,6 +16,7 @@ import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
+import io.synap.server.core.security.EffectivePermissions;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -47,6 +49,7 @@ public final class TransactionDryRun implements AutoCloseable {
             "DUMP",
             "RESTORE",
             "XGROUP",
+            "QREDRIVE",
             "PUBLISH",
             "SPUBLISH");
 
@@ -70,6 +73,7 @@ public final class TransactionDryRun implements AutoCloseable {
     private boolean followsChange;
     private boolean mayHaveChangedAll;
     private boolean isDependent;
+    private boolean isRoomDenied;
 
     /** Begins the dry run. For each command in order, call {@link #uses}, optionally {@link #check}, and {@link #next}. */
     public TransactionDryRun(ShardAccessor access) {
@@ -110,6 +114,19 @@ public final class TransactionDryRun implements AutoCloseable {
                 || LIMITED.contains(command.redisName())
                 || (readsEvents && access.history().isUsed())
                 || !access.mayUseLevel(COLLECTIONS_LEVEL);
+    }
+
+    /** Whether a command also needs a check if one of its keys is a room, because the client may not change every room. */
+    public static boolean needsCheckOnRoom(CommandSpec command, EffectivePermissions rights) {
+        return !rights.allowAll(PermissionDomain.STREAM, Permission.CONFIGURE)
+                && command.domain() == PermissionDomain.KV
+                && command.writes()
+                && canCheck(command);
+    }
+
+    /** Notes that the present command fails because it lacks a permission on a room. */
+    void noteDeniedRoom() {
+        isRoomDenied = true;
     }
 
     /** Notes a key, queue or room of the present command. */
@@ -165,13 +182,14 @@ public final class TransactionDryRun implements AutoCloseable {
                     HISTORY_UNAVAILABLE,
                     HISTORY_UNREADABLE -> true;
             case REPLY_TOO_LARGE -> !isDependent;
-            default -> !isDependent && ShardTransaction.stopsWrites(error, command.receives());
+            default -> !isDependent && (isRoomDenied || ShardTransaction.stopsWrites(error, command.receives()));
         };
     }
 
     /** Ends the present command. */
     public void next(CommandSpec command) {
         position++;
+        isRoomDenied = false;
         followsChange |= changes(command);
         mayHaveChangedAll |= command.isScriptThatMayWrite() || (command.writes() && !hasNames(command));
         isDependent = mayHaveChangedAll;
@@ -191,7 +209,7 @@ public final class TransactionDryRun implements AutoCloseable {
                 && (engine.exceedsValueLimit(operation) || growsAboveLimit(shard, operation))) {
             return new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
-        Queue queue = type == OperationType.QUEUE_PUBLISH && !isDependent
+        Queue queue = (type == OperationType.QUEUE_PUBLISH || type == OperationType.QUEUE_REDRIVE) && !isDependent
                 ? shard.queues().find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
                 : null;
         ErrorCode rejection = queue == null

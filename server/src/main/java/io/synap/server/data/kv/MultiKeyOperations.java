@@ -80,6 +80,9 @@ final class MultiKeyOperations {
         }
         store.access().begin(shards);
         try {
+            if (writes) {
+                store.access().batches().admitSession(shards);
+            }
             work.run();
         } finally {
             store.access().commit();

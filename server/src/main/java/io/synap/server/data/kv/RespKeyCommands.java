@@ -60,7 +60,8 @@ final class RespKeyCommands {
     /** Deletes keys; if a key is absent, the room with its name. */
     private void delete(RespCommandContext call) {
         int keys = call.count() - 1;
-        if (keys == 1) {
+        // A dry run ends at the deletion, so it needs the path that checks the rights first.
+        if (keys == 1 && call.access().transaction().dryRun() == null) {
             boolean removed = delete(call, 1);
             if (!removed) {
                 requireIfRoom(call, 1);

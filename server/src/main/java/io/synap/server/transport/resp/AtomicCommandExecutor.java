@@ -116,10 +116,20 @@ public final class AtomicCommandExecutor {
             return none;
         });
         if (TransactionDryRun.needsCheck(access, spec, arguments.bytesFrom(1))
+                || mayBeDeniedRoom(caller.client(), spec, arguments)
                 || spec.redisName().equals("SELECT")) {
             var _ = dryRun.check(spec, () -> runWithoutReply(caller, command, arguments));
         }
         dryRun.next(spec);
+    }
+
+    private boolean mayBeDeniedRoom(RespClientState client, CommandSpec spec, RespArguments arguments) {
+        if (!TransactionDryRun.needsCheckOnRoom(spec, client.identity().rights())) {
+            return false;
+        }
+        access.select(client.database());
+        return RespKeyArguments.keys(spec.keys(), arguments, 0).stream()
+                .anyMatch(key -> access.rooms().exists(arguments.address(key), arguments.length(key)));
     }
 
     private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {

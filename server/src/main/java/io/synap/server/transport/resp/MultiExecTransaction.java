@@ -122,7 +122,10 @@ public final class MultiExecTransaction {
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
         needsDryRun = needsDryRun
-                || ((changes() || hasOtherEffects) && TransactionDryRun.needsCheck(call.access(), spec, size));
+                || ((changes() || hasOtherEffects)
+                        && (TransactionDryRun.needsCheck(call.access(), spec, size)
+                                || TransactionDryRun.needsCheckOnRoom(
+                                        spec, call.caller().client().identity().rights())));
         hasOtherEffects |= AtomicCommandExecutor.hasOtherEffects(spec);
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))

@@ -319,12 +319,20 @@ final class TransactionHandlers {
         }
     }
 
+    private boolean mayBeDeniedRoom(PlannedStep step) {
+        return TransactionDryRun.needsCheckOnRoom(
+                        step.effective(), loop.current().identity().rights())
+                && step.names().stream()
+                        .anyMatch(
+                                name -> access.rooms().exists(scratch.set(name).address(), name.length));
+    }
+
     private boolean needsCheck(PlannedStep step) {
         CommandSpec spec = step.effective();
         boolean hasResult = TransactionDryRun.canCheck(spec) && (!spec.writes() || spec.returnsData());
         // A character has up to three bytes. Jobs record a refused message as a failed run, so their queues reply for
         // each command.
-        return (hasResult || TransactionDryRun.needsCheck(access, spec, 3 * step.bytes()))
+        return (hasResult || mayBeDeniedRoom(step) || TransactionDryRun.needsCheck(access, spec, 3 * step.bytes()))
                 && !(spec.domain() == PermissionDomain.QUEUE
                         && step.names().stream().anyMatch(InternalQueues::isInternal));
     }

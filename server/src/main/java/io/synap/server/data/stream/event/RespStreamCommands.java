@@ -94,7 +94,8 @@ public final class RespStreamCommands {
 
     private void encode(RespCommandContext call, int idAt, boolean create) {
         rooms.beginAppend(call.nameAt(1), create);
-        if (options.trims()) {
+        // To refuse the whole command would lose its event, because a later XACK of the transaction is executed.
+        if (options.trims() && !call.access().transaction().hasRefusedReceive()) {
             rooms.trimming(options.trim());
         }
         if (options.hasId) {
