@@ -102,7 +102,7 @@ public final class RaftLogTail {
         if (id != null) {
             Path folder = RaftNode.folder(directory, id);
             RaftStorageCheck.ensureReaches(
-                    folder, index, RaftWatermark.read(folder).index());
+                    folder, term, index, RaftWatermark.read(folder));
         }
     }
 

@@ -44,7 +44,8 @@ final class RaftStorageCheck {
             // These entries were never committed, and an interrupted deletion can have left gaps between them.
             acknowledged = acknowledged.withIndex(applied.index());
         } else {
-            verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged.index());
+            long last = verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged);
+            acknowledged = acknowledged.withIndex(Math.min(last, acknowledged.index()));
         }
         // The member can have stopped before it synced the names of these files.
         files.syncDirectory(folder.resolve(RaftNode.CURRENT));
@@ -52,7 +53,8 @@ final class RaftStorageCheck {
         return RaftLogSegment.repair(files, folder.resolve("..").normalize(), applied);
     }
 
-    private static void verifyLog(FileStore files, Path folder, long applied, long acknowledged) throws IOException {
+    /** Returns the last entry that the data directory or the log contains. */
+    private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State acknowledged) throws IOException {
         long next = Math.min(RaftLogSegment.firstIndex(folder), applied + 1);
         boolean isTorn = false;
         Path last = folder;
@@ -65,20 +67,24 @@ final class RaftStorageCheck {
             isTorn = extent.isTorn();
             last = file;
         }
-        ensureReaches(last, Math.max(applied, next - 1), acknowledged);
+        long end = Math.max(applied, next - 1);
+        LogEntryProto entry = RaftLogSegment.entryAt(folder, end);
+        ensureReaches(last, entry == null ? 0 : entry.getTerm(), end, acknowledged);
         if (isTorn) {
             TornTailGuard.mark(files, folder);
         }
+        return end;
     }
 
     /** Fails if a log ends before an entry that its member has acknowledged. */
-    static void ensureReaches(Path log, long last, long acknowledged) throws CorruptDataException {
-        if (last < acknowledged) {
+    static void ensureReaches(Path log, long lastTerm, long last, RaftWatermark.State acknowledged) throws CorruptDataException {
+        // An entry of a later term proves that a leader has truncated the log while an earlier version ran here.
+        if (last < acknowledged.index() && lastTerm <= acknowledged.term()) {
             throw new CorruptDataException(
                     log,
                     0,
                     "the Raft log is readable up to entry " + last + ", and this member has acknowledged entry "
-                            + acknowledged);
+                            + acknowledged.index());
         }
     }
 

@@ -136,7 +136,10 @@ final class RaftWatermark implements Closeable {
     }
 
     synchronized void recordVote(RaftStorageMetadata durable) throws IOException {
-        write(state.withVote(durable));
+        // Concurrent callers can arrive in another order than they have read the vote.
+        if (durable.getTerm() > state.term() || (durable.getTerm() == state.term() && state.vote() == 0)) {
+            write(state.withVote(durable));
+        }
     }
 
     synchronized void recordConfiguration(byte[] durableEntry) throws IOException {

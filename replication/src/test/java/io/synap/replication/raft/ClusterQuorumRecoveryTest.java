@@ -143,11 +143,12 @@ final class ClusterQuorumRecoveryTest {
     @Test
     void aTailThatLacksAnAcknowledgedEntryIsReported() throws IOException {
         Path survivor = survivor("a");
-        RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), RaftWatermark.State.UNKNOWN.withIndex(5));
+        RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), new RaftWatermark.State(5, Long.MAX_VALUE, 0, 0));
 
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
 
         assertThat(report.warnings()).last().asString().contains("has acknowledged entry 5");
+        assertThat(report.describe()).endsWith("INCOMPLETE");
     }
 
     @Test

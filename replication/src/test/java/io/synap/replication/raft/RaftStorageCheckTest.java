@@ -14,6 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -138,6 +140,24 @@ final class RaftStorageCheckTest {
         assertThat(check()).isEqualTo(LAST);
         Files.delete(folder.resolve(RaftWatermark.NAME));
         assertThat(check()).isEqualTo(LAST);
+    }
+
+    @Test
+    void entriesThatWereTruncatedDuringADowngradeAreNotMissed() throws IOException {
+        RaftWatermark.store(folder, new RaftWatermark.State(LAST + 3, 1, 0, 0));
+        for (int start = 0; start < 2; start++) {
+            assertThat(check()).isEqualTo(LAST);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, a", "2, ''"})
+    void anEarlierVoteDoesNotReplaceTheRecordedOne(long term, String member) throws IOException {
+        RaftWatermark.State recorded = RaftWatermark.read(folder);
+        try (RaftWatermark watermark = new RaftWatermark(folder)) {
+            watermark.recordVote(RaftStorageMetadata.valueOf(term, RaftPeerId.valueOf(member)));
+        }
+        assertThat(RaftWatermark.read(folder)).isEqualTo(recorded);
     }
 
     @Test
