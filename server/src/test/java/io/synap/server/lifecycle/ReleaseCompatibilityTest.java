@@ -207,7 +207,8 @@ class ReleaseCompatibilityTest {
     private static void pack(Path data, Path archive) throws IOException {
         try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"));
                 Stream<Path> files = Files.walk(data)) {
-            for (Path file : files.skip(1).toList()) {
+            // In this order the watermark LOG_END is copied before the segments, which a running server extends.
+            for (Path file : files.skip(1).sorted().toList()) {
                 Files.copy(file, zip.getPath(data.relativize(file).toString()), StandardCopyOption.COPY_ATTRIBUTES);
             }
         }
