@@ -1,5 +1,5 @@
 import { IDEMPOTENT, NUMBERED, READS } from './commands.js';
-import { type CommandOptions, type Envelope, envelopeOf } from './envelope.js';
+import { type CommandOptions, type Envelope, envelopeOf, withWait } from './envelope.js';
 import { SynapError, closedError, messageOf, report, unanswered } from './errors.js';
 import { randomId } from './json.js';
 import { type Answer, type Cancel, type Channel, type LinkUser, errorOf, warnOfIgnored } from './link.js';
@@ -20,6 +20,8 @@ interface Call extends Envelope {
   args: object;
   /** The server-side timeout of a blocking call. */
   waitMs: number;
+  /** When the wait of its first attempt ends, by `performance.now()`. */
+  waitEndsAt?: number;
   sequence?: Sequence;
   /** All attempts of an idempotent write share it, so that the server refuses one that arrives after a later one. */
   retryId?: string;
@@ -235,7 +237,7 @@ export class Calls implements LinkUser {
     if (NUMBERED.test(call.command)) call.sequence ??= (call.waitMs ? this.#waitSessions : this.#sessions).next();
     else if (IDEMPOTENT.test(call.command)) call.retryId ??= randomId();
     call.attempts++;
-    call.cancel = this.#link.send(call.fields + attemptFields(call), (answer) => {
+    call.cancel = this.#link.send(nextFields(call) + attemptFields(call), (answer) => {
       if (call.waitMs) this.#waiting--;
       if (this.#pending.has(call)) this.#answered(call, answer);
       else if (answer.success && REMOVES.test(call.command)) this.#restore(call, answer.payload as Fields);
@@ -336,6 +338,13 @@ export class Calls implements LinkUser {
   #fail(call: Call, { code, message, cause }: Failure): void {
     call.finish(unanswered(code, message, inDoubt(call), cause));
   }
+}
+
+/** A retry waits only for the remaining time. That is at least a millisecond, so that it stays a blocking call. */
+function nextFields(call: Call): string {
+  if (call.waitEndsAt) return withWait(call, Math.max(1, Math.ceil(call.waitEndsAt - performance.now())));
+  if (call.waitMs) call.waitEndsAt = Math.floor(performance.now()) + call.waitMs;
+  return call.fields;
 }
 
 /** The fields of the envelope that identify an attempt of a write, with a leading comma. */

@@ -33,7 +33,9 @@ export function envelopeOf(settings: Settings, command: string, payload: object,
   const { durability, replicas, replicasTimeoutMs: replicas_timeout_ms, traceparent } = options;
   let text: string;
   try {
-    text = stringifyJson({ command, payload, durability, replicas, replicas_timeout_ms, traceparent });
+    // `withWait` expects this argument first.
+    const ordered = 'wait_ms' in payload ? Object.assign({ wait_ms: undefined }, payload) : payload;
+    text = stringifyJson({ command, payload: ordered, durability, replicas, replicas_timeout_ms, traceparent });
   } catch (error) {
     throw invalid(`the arguments are not JSON: ${messageOf(error)}`, error);
   }
@@ -44,6 +46,11 @@ export function envelopeOf(settings: Settings, command: string, payload: object,
   }
   checkParserLimits(text);
   return { fields: text.slice(1, -1), bytes };
+}
+
+/** The fields with another `wait_ms`. They are not encoded again, because the caller can have changed the arguments. */
+export function withWait({ fields }: Envelope, waitMs: number): string {
+  return fields.replace(/^("command":"[^"]*","payload":\{"wait_ms":)\d+(?=[,}])/, (_, head: string) => head + waitMs);
 }
 
 /** Throws if compact JSON exceeds a limit of the server's parser. */

@@ -1,5 +1,6 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, inject, onTestFinished, test, vi } from 'vitest';
 import type { CommandOptions, Synap, WebSocketClass } from '../src/index.js';
+import { startProxy } from './proxy.js';
 import { client, failure, name, range } from './support.js';
 
 interface Tap {
@@ -215,4 +216,21 @@ test('close cancels a long wait', async () => {
   await synap.kv.get(key);
   await synap.close();
   expect(await waiting).toMatchObject({ code: 'CLIENT_CLOSED', outcomeUnknown: false });
+});
+
+test('a retry waits only for the remaining time', async () => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const [proxy, socket, key] = [await startProxy(inject('url')), tap(), name()];
+  const synap = client({ url: proxy.url, WebSocket: socket.Socket });
+  const waits = () => socket.sent.flatMap((text) => /"wait_ms":(\d+)/.exec(text)?.[1] ?? []);
+  const waiting = synap.lists.takeFirst(key, 600_000);
+  await synap.kv.get(key);
+  for (now of [100_000, 700_000]) {
+    proxy.cut();
+    await synap.kv.get(key);
+  }
+  expect(waits()).toEqual(['600000', '500000', '1']);
+  expect(await waiting).toBeNull();
 });

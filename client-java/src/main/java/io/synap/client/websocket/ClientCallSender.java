@@ -166,7 +166,7 @@ final class ClientCallSender implements Runnable {
                 frame,
                 flight.id,
                 call.command().encoded(),
-                call.arguments(),
+                flight.nextArguments(),
                 flight.number,
                 call.traceparent(),
                 call.durability().encoded(),

@@ -2,6 +2,8 @@ package io.synap.client.websocket;
 
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Command;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,7 @@ final class OutboundClientCall {
     private static final int FRAMING_BYTES_MAX = 56;
 
     private static final byte[] NO_RETRY_ID = {};
+    private static final String WAIT_MS = "wait_ms";
 
     /** The server forgets a session after ten idle minutes. A call that is repeated later could be executed twice. */
     private static final long REPEAT_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
@@ -75,6 +78,16 @@ final class OutboundClientCall {
     /** Counts an attempt and returns its number; 0 if the server has no use for it. */
     int nextAttempt() {
         return isNumbered() || retryId.length > 0 ? ++attempts : 0;
+    }
+
+    /** A retry waits only for the remaining time. That is at least a millisecond, so that it stays a blocking call. */
+    Arguments nextArguments() {
+        Arguments arguments = call.arguments();
+        if (repeated && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole(long millis) && millis > 0) {
+            long leftNanos = TimeUnit.MILLISECONDS.toNanos(millis) - (System.nanoTime() - firstSentNanos);
+            return arguments.without(WAIT_MS).integer(WAIT_MS, Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos)));
+        }
+        return arguments;
     }
 
     boolean wasSent() {

@@ -95,6 +95,32 @@ final class LostConnectionTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {2, 20_000})
+    void aRetryWaitsOnlyForTheRemainingTime(long waitMillis) throws Exception {
+        BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(2);
+        Script lost = wire -> {
+            seen.add(wire.performHandshake().next());
+            wire.end();
+        };
+        Script silent = wire -> {
+            seen.add(wire.performHandshake().next());
+            wire.ignoreAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(lost, silent);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            Arguments arguments =
+                    Arguments.none().integer("wait_ms", waitMillis).text("queue", "mail");
+            long deadline = System.nanoTime() + TransportFixtures.DEADLINE.toNanos();
+            client.send(new Call<>(Command.inSession("queue.receive"), arguments, WireValue::tree, deadline, true));
+
+            assertThat(seen.take().integers()).containsEntry("wait_ms", waitMillis);
+            CapturedRequest retry = seen.take();
+            assertThat(retry.integers().get("wait_ms")).isBetween(1L, waitMillis - 1);
+            assertThat(retry.texts()).containsEntry("queue", "mail");
+        }
+    }
+
     @Test
     void theServerEndsIt() throws Exception {
         endsAndIsMadeAgain(ScriptedServerConnection::end);
