@@ -19,10 +19,12 @@ import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.MemberLinks.Event;
 import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
@@ -196,6 +198,41 @@ class MemberSessionClusterTest {
         assertThat(waiters("jobs")).isZero();
     }
 
+    /** It follows the tests that count waiters, because the extensions have waits of their own. */
+    @Test
+    @Order(Order.DEFAULT + 1)
+    void extensionStartsNoCommandOfALostConnection() throws Exception {
+        JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
+        String create = "{'command':'logs.create_project','payload':{'id':'late-http','name':'HTTP'}}";
+        // The first commands need this lock to start the extensions.
+        synchronized (TestServer.logs(cluster.member(leader.name()).server())) {
+            socket.send("logs.create_project", "{'id':'late-socket','name':'WebSocket'}");
+            var response = cluster.request(follower, "POST", "/command", create);
+            Eventually.until(() -> extensionCommands() == 2);
+
+            http.dropClients(LINK);
+            http.dropClients(ENVELOPE);
+
+            assertNext(socket, "LEADER_LOST");
+            assertThat(response.join().body()).contains("LEADER_LOST");
+            redis(follower).close();
+        }
+        Eventually.until(() -> extensionCommands() == 0);
+
+        succeeded(socket.ask("logs.create_project", "{'id':'timely','name':'Timely'}"));
+        assertThat(cluster.call(follower, "logs.list_projects", "{}").toString())
+                .contains("timely")
+                .doesNotContain("late-http", "late-socket");
+    }
+
+    private static long extensionCommands() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Arrays::stream)
+                .filter(frame -> frame.getClassName().equals(ExtensionHost.class.getName())
+                        && frame.getMethodName().equals("handle"))
+                .count();
+    }
+
     @Test
     void linkThatItsMemberHasReplacedCreatesNoRoom() throws IOException {
         MemberLinks.Side side = cluster.tracker(leader.name()).links().asLeader();
@@ -262,7 +299,7 @@ class MemberSessionClusterTest {
 
     @Test
     @Tag("nightly")
-    @Order(Order.DEFAULT + 1)
+    @Order(Order.DEFAULT + 2)
     void requestToAnotherShardGroupIsNeitherExecutedLateNorRefusedWhileInFlight() throws Exception {
         ShardGroupTopology groups = cluster.node(leader.name()).groups();
         try (InProcessServerFixture other = cluster.addGroupWith("far");

@@ -55,6 +55,11 @@ public final class ForwardedChannel {
         return true;
     }
 
+    /** Whether the connection had a ticket and is closed, so that its member has given up its requests. From any thread. */
+    public static boolean isRevoked(Channel channel) {
+        return !channel.isOpen() && channel.hasAttr(KEY);
+    }
+
     /** From any thread. */
     private CompletableFuture<Void> closeUnless(BooleanSupplier isAnswered) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);

@@ -17,6 +17,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,11 @@ public interface CommandCall {
     /** Whether another shard group has forwarded the command. */
     default boolean isFromOtherGroup() {
         return false;
+    }
+
+    /** Returns a thread-safe check of whether a member has forwarded the command and given it up, so that it must not start. */
+    default BooleanSupplier revocationCheck() {
+        return () -> false;
     }
 
     /** The trace context for what the command publishes; null for none. */

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -156,7 +157,9 @@ public final class ExtensionDispatcher {
             heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
-        CompletableFuture<T> handled = inTurn(command, call, () -> service.execute(command, request, encode));
+        BooleanSupplier isRevoked = call.revocationCheck();
+        CompletableFuture<T> handled =
+                inTurn(command, call, () -> service.execute(command, request, isRevoked, encode));
         var _ = handled.whenComplete((_, _) -> heap.close());
         call.await(handled, result -> {
             if (command.writes()) {

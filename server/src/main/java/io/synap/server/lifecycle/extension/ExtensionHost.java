@@ -44,6 +44,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -265,8 +266,11 @@ public final class ExtensionHost implements AutoCloseable {
 
     /** Executes a command on a thread of the pools. That thread also encodes the reply. */
     <T> CompletableFuture<T> execute(
-            CommandSpec command, ExtensionRequest request, Function<ExtensionReply, T> encode) {
-        return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
+            CommandSpec command,
+            ExtensionRequest request,
+            BooleanSupplier isRevoked,
+            Function<ExtensionReply, T> encode) {
+        return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request, isRevoked)));
     }
 
     ExtensionHeapReservation newHeap() {
@@ -298,7 +302,8 @@ public final class ExtensionHost implements AutoCloseable {
                 () -> analysis().analyses().endOf(id));
     }
 
-    private ExtensionReply handle(CommandSpec command, ExtensionRequest request) throws IOException {
+    private ExtensionReply handle(CommandSpec command, ExtensionRequest request, BooleanSupplier isRevoked)
+            throws IOException {
         if (request.caller().isGone()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client has left while the request waited");
         }
@@ -306,7 +311,12 @@ public final class ExtensionHost implements AutoCloseable {
             // A client without a login must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        return runtime().handler(command).handle(request);
+        // The start of the runtime can take seconds, so the check follows it.
+        ExtensionRuntime running = runtime();
+        if (isRevoked.getAsBoolean()) {
+            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has given the request up");
+        }
+        return running.handler(command).handle(request);
     }
 
     /** Everything that was acknowledged is in the rooms already. The worker gets a moment to store its results. */

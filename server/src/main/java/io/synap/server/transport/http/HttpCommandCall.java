@@ -1,18 +1,22 @@
 package io.synap.server.transport.http;
 
+import io.netty.channel.Channel;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.server.cluster.forwarding.ForwardedChannel;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.TrustedProxies;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +69,16 @@ public abstract class HttpCommandCall implements CommandCall {
     @Override
     public final List<String> requestHeaders(String name) {
         return exchange.request().headers().getAll(name);
+    }
+
+    @Override
+    public final BooleanSupplier revocationCheck() {
+        if (!exchange.connection.isFromMember()) {
+            return CommandCall.super.revocationCheck();
+        }
+        Channel channel =
+                VertxInternals.handlerContext(exchange.request().connection()).channel();
+        return () -> ForwardedChannel.isRevoked(channel);
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.BufferedResultEncoder;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A call of a client on its WebSocket. Confined to its event loop. */
@@ -69,6 +70,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     public boolean isFromOtherGroup() {
         ForwardingLinkServer link = connection.commands().link();
         return link != null && !link.isFromOwnGroup();
+    }
+
+    @Override
+    public BooleanSupplier revocationCheck() {
+        // A tunnel also has a ticket, but it closes with its client, whose last writes must be executed.
+        return connection.commands().link() == null ? super.revocationCheck() : connection::isRevoked;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.cluster.forwarding.ForwardedChannel;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;
@@ -144,6 +145,11 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     /** Whether the connection has ended, or the client has sent its close frame. */
     boolean isClosed() {
         return disconnected || closing.isClientClosed();
+    }
+
+    /** From any thread. */
+    boolean isRevoked() {
+        return ForwardedChannel.isRevoked(context.channel());
     }
 
     ClosingHandshake closing() {
