@@ -54,7 +54,8 @@ final class RaftStorageCheck {
     }
 
     /** Returns the last entry that the data directory or the log contains. */
-    private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State acknowledged) throws IOException {
+    private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State acknowledged)
+            throws IOException {
         long next = Math.min(RaftLogSegment.firstIndex(folder), applied + 1);
         boolean isTorn = false;
         Path last = folder;
@@ -77,7 +78,8 @@ final class RaftStorageCheck {
     }
 
     /** Fails if a log ends before an entry that its member has acknowledged. */
-    static void ensureReaches(Path log, long lastTerm, long last, RaftWatermark.State acknowledged) throws CorruptDataException {
+    static void ensureReaches(Path log, long lastTerm, long last, RaftWatermark.State acknowledged)
+            throws CorruptDataException {
         // An entry of a later term proves that a leader has truncated the log while an earlier version ran here.
         if (last < acknowledged.index() && lastTerm <= acknowledged.term()) {
             throw new CorruptDataException(

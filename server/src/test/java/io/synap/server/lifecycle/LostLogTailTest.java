@@ -141,7 +141,8 @@ class LostLogTailTest {
         }
         Path copy = Files.createDirectory(folder.resolve("after"));
         try (Stream<Path> files = Files.list(folder.resolve("before"))) {
-            for (Path file : files.toList()) {
+            // In this order the watermark is copied before the segments.
+            for (Path file : files.sorted().toList()) {
                 Files.copy(file, copy.resolve(file.getFileName().toString()));
             }
         }

@@ -273,7 +273,7 @@ final class ChangeFeedTest {
     private void copyTo(Path other) throws IOException {
         Files.createDirectories(other);
         try (Stream<Path> files = Files.list(folder)) {
-            for (Path each : files.filter(Files::isRegularFile).toList()) {
+            for (Path each : files.filter(Files::isRegularFile).sorted().toList()) {
                 Files.copy(each, other.resolve(each.getFileName()));
             }
         }
