@@ -2,6 +2,7 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.replication.log.WalWatermark;
 import io.synap.server.Eventually;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -49,15 +50,18 @@ class TransactionReplicationTest {
                         new InProcessServerFixture(folder.resolve("first"), SMALL_FILES, "persistence.fsync=always");
                 RespClient client = new RespClient(server.respPort())) {
             setAll(client, "1", "complete");
+            // A torn write was never synced, so the watermark lies before it.
+            byte[] watermark = Files.readAllBytes(folder.resolve("first").resolve(WalWatermark.NAME));
             setAll(client, "2", "the torn end");
             try (Stream<Path> files = Files.list(folder.resolve("first"))) {
-                for (Path file : files.toList()) {
+                for (Path file : files.sorted().toList()) {
                     byte[] bytes = Files.readAllBytes(file);
                     int end = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("the torn end");
                     Arrays.fill(bytes, end < 0 ? bytes.length : end, bytes.length, (byte) 0);
                     Files.write(torn.resolve(file.getFileName()), bytes);
                 }
             }
+            Files.write(torn.resolve(WalWatermark.NAME), watermark);
         }
         try (InProcessServerFixture server = new InProcessServerFixture(torn, SMALL_FILES)) {
             assertThat(server.redis("MGET", "a", "b", "last")).isEqualTo(List.of("1", "1", "complete"));
