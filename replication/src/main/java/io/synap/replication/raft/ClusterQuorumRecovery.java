@@ -117,6 +117,10 @@ public final class ClusterQuorumRecovery implements Closeable {
         if (members.isEmpty() && AppliedIndex.BOOTSTRAP.equals(AppliedIndex.read(files, directory))) {
             throw new IOException(directory + " was recovered already; start its server");
         }
+        if (members.isEmpty() && assumedDown.isEmpty()) {
+            throw new IOException(directory + " has lost its list of members, so they cannot be asked whether they run."
+                    + " Stop all of them, and name them with --assume-down");
+        }
         RaftGroupClient group = new RaftGroupClient(members, tls);
         for (ClusterMember each : members) {
             if (!assumedDown.contains(each.name()) && acceptsConnections(each)) {

@@ -192,6 +192,30 @@ final class RaftLogSegment {
         return new Extent(firstIndexOf(path), next, isOpen && !(hasHeader && file.isZero(end, file.bytes.length)));
     }
 
+    /** Whether the log has an open segment whose end is incomplete. */
+    static boolean hasTornTail(Path folder) throws IOException {
+        List<Path> open = after(folder, Long.MAX_VALUE - 1);
+        return !open.isEmpty() && verify(open.getLast()).isTorn();
+    }
+
+    /** The name for a closed segment that ends early, with a whole entry that is not before {@code lastMin}; null for any other file. */
+    static @Nullable Path nameAfterTruncation(Path path, long lastMin) throws IOException {
+        if (lastIndexMax(path) == Long.MAX_VALUE) {
+            return null;
+        }
+        RaftLogSegment file = new RaftLogSegment(path);
+        long first = firstIndexOf(path);
+        long last = first - 1;
+        int end = HEADER_BYTES;
+        for (Entry entry = file.entry(end); entry.isIntact(); entry = file.entry(end)) {
+            last++;
+            end = entry.end();
+        }
+        return end == file.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
+                ? path.resolveSibling("log_" + first + "-" + last)
+                : null;
+    }
+
     /** The last index of the segment with this entry, whose file can be missing; -1 if no segment follows it. */
     static long endOfSegment(Path current, long index) {
         // As File, because Ratis renames and deletes them meanwhile.

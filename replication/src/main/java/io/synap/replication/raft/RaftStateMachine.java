@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -92,6 +93,9 @@ final class RaftStateMachine extends BaseStateMachine {
 
     private volatile @Nullable AppliedIndex checkpointed;
     private volatile boolean leads;
+
+    /** The last term in which this member has led; -1 for none. */
+    private volatile long ledTerm = -1;
 
     /** Null until Ratis has opened it. */
     private volatile @Nullable RaftDirectorySyncer directorySyncer;
@@ -316,7 +320,7 @@ final class RaftStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
-        if (leads) {
+        if (entry.getTerm() == ledTerm) {
             // A leader commits only what is on its own disk.
             recordAcknowledged(entry.getTerm(), entry.getIndex());
         }
@@ -361,7 +365,9 @@ final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void notifyLeaderReady() {
         leads = true;
-        roleListener.onLeaderReady(division().getInfo().getCurrentTerm());
+        long term = division().getInfo().getCurrentTerm();
+        ledTerm = term;
+        roleListener.onLeaderReady(term);
     }
 
     RaftServer.Division division() {
@@ -382,7 +388,14 @@ final class RaftStateMachine extends BaseStateMachine {
                 .setConfigurationEntry(members)
                 .build();
         syncDirectory();
-        update(open -> open.recordConfiguration(entry.toByteArray()));
+        update(open -> {
+            // Ratis only logs a failed write, and keeps the former file.
+            byte[] stored = RaftStorageCheck.contentOf(
+                    RaftNode.folder(directory, getGroupId()).resolve(RaftNode.MEMBERS));
+            if (Arrays.equals(stored, entry.toByteArray())) {
+                open.recordConfiguration(stored);
+            }
+        });
     }
 
     /** Called when the others do not count this server as a member any more. */

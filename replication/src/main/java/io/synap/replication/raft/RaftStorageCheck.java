@@ -7,6 +7,7 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Properties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -43,7 +44,11 @@ final class RaftStorageCheck {
         if (applied != null && RaftLogSegment.conflicts(folder, applied)) {
             // These entries were never committed, and an interrupted deletion can have left gaps between them.
             acknowledged = acknowledged.withIndex(applied.index());
+            if (RaftLogSegment.hasTornTail(folder)) {
+                TornTailGuard.mark(files, folder);
+            }
         } else {
+            finishTruncation(files, folder, acknowledged);
             long last = verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged);
             acknowledged = acknowledged.withIndex(Math.min(last, acknowledged.index()));
         }
@@ -51,6 +56,20 @@ final class RaftStorageCheck {
         files.syncDirectory(folder.resolve(RaftNode.CURRENT));
         RaftWatermark.store(folder, acknowledged.withVote(vote).withConfiguration(configuration));
         return RaftLogSegment.repair(files, folder.resolve("..").normalize(), applied);
+    }
+
+    /** Ratis shortens a closed segment before it renames the file. Damage after the watermark can look the same as a crash in between. */
+    private static void finishTruncation(FileStore files, Path folder, RaftWatermark.State acknowledged)
+            throws IOException {
+        List<Path> segments = RaftLogSegment.after(folder, -1);
+        if (segments.isEmpty() || acknowledged.index() < 0) {
+            return;
+        }
+        Path renamed = RaftLogSegment.nameAfterTruncation(segments.getLast(), acknowledged.index());
+        if (renamed != null) {
+            TornTailGuard.mark(files, folder);
+            files.rename(segments.getLast(), renamed);
+        }
     }
 
     /** Returns the last entry that the data directory or the log contains. */
@@ -142,7 +161,8 @@ final class RaftStorageCheck {
         return content;
     }
 
-    private static byte[] contentOf(Path file) throws IOException {
+    /** Empty for a missing file. */
+    static byte[] contentOf(Path file) throws IOException {
         return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     }
 }

@@ -141,6 +141,17 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
+    void aSurvivorThatHasLostItsConfigurationIsNotRecoveredUnasked() throws IOException {
+        Path survivor = survivor("a");
+        Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.MEMBERS), new byte[0]);
+
+        try (ClusterQuorumRecovery recovery = recovery(files, survivor)) {
+            assertThatThrownBy(() -> recovery.plan(null, List.of())).hasMessageContaining("--assume-down");
+            assertThat(recovery.plan(null, List.of("b", "c")).tail().index()).isEqualTo(4);
+        }
+    }
+
+    @Test
     void aTailThatLacksAnAcknowledgedEntryIsReported() throws IOException {
         Path survivor = survivor("a");
         RaftWatermark.store(RaftNode.folder(survivor, id(survivor)), new RaftWatermark.State(5, Long.MAX_VALUE, 0, 0));
@@ -175,7 +186,7 @@ final class ClusterQuorumRecoveryTest {
         matchIndexes.write(files, RaftNode.folder(survivor, id(survivor)));
 
         try (ClusterQuorumRecovery recovery = recovery(files, survivor)) {
-            ClusterQuorumRecovery.Plan plan = recovery.plan(null, List.of());
+            ClusterQuorumRecovery.Plan plan = recovery.plan(null, List.of("b", "c"));
 
             assertThat(plan.tail()).isEqualTo(new RaftLogTail.Summary(1, 4, 2, 3_000, ""));
             assertThat(plan.missingEntries()).isEqualTo(7);

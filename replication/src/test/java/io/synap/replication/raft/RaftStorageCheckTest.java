@@ -161,6 +161,24 @@ final class RaftStorageCheckTest {
     }
 
     @Test
+    void aTruncationThatWasInterruptedBeforeItsRenameIsCompleted() throws IOException {
+        Files.move(file(OPEN), file("log_3-9"));
+
+        assertThat(check()).isEqualTo(LAST);
+        assertThat(file("log_3-5")).exists();
+        assertThat(folder.resolve(TornTailGuard.NAME)).exists();
+    }
+
+    @Test
+    void aTornTailAfterEntriesThatAFullSyncHasReplacedRestrictsTheVote() throws IOException {
+        Files.write(file(OPEN), TORN_ENTRY, StandardOpenOption.APPEND);
+
+        assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, new AppliedIndex(2, 2, 0, 0, null)))
+                .isEqualTo(LAST);
+        assertThat(folder.resolve(TornTailGuard.NAME)).exists();
+    }
+
+    @Test
     void entriesThatAFullSyncHasReplacedAreNotMissed() throws IOException {
         AppliedIndex synced = new AppliedIndex(3, LAST - 1, 0, 0, null);
         for (int start = 0; start < 2; start++) {
