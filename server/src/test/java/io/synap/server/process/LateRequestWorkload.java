@@ -1,7 +1,6 @@
 package io.synap.server.process;
 
 import io.synap.client.SynapClient;
-import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,7 +22,9 @@ import org.slf4j.LoggerFactory;
  */
 final class LateRequestWorkload implements ClusterWorkload, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LateRequestWorkload.class);
-    private static final Duration DEADLINE = Duration.ofMinutes(3);
+
+    /** Covers the longest partition, and the next TCP retransmission, with which the member hears its leader again. */
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
 
     private final ClusterProcesses members;
     private final String prefix;
@@ -69,14 +70,10 @@ final class LateRequestWorkload implements ClusterWorkload, AutoCloseable {
         }));
     }
 
+    /** The client retries until its member serves again. */
     private boolean deleteByWebSocket(int member, String key) {
-        try {
-            var _ = webSockets.get(member).within(DEADLINE).kv().blocking().delete(key);
-            return true;
-        } catch (SynapException e) {
-            LOG.info("the outcome for {} is unknown: {}", key, e.toString());
-            return false;
-        }
+        var _ = webSockets.get(member).within(DEADLINE).kv().blocking().delete(key);
+        return true;
     }
 
     private boolean deleteByResp(int member, String key) {
