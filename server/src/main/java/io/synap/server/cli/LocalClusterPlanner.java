@@ -6,7 +6,7 @@ import io.synap.server.cli.LocalClusterSupervisor.MemberSpec;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.GridConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.SecretFile;
+import io.synap.server.control.account.SecretFile;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.cluster.quota.QuotaSettlement;
 import io.synap.server.config.RateLimitConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.NodeRoleCheck;
 import io.synap.server.core.command.RateLimitCheck;

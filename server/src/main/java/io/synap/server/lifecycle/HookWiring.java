@@ -5,7 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.FilePaths;
 import io.synap.server.config.RealtimeConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.SecretFile;
+import io.synap.server.control.account.SecretFile;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookMetrics;

@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.SecretFile;
+import io.synap.server.control.account.SecretFile;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.performance.PerformanceMetrics;

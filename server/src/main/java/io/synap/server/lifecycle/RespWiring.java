@@ -8,7 +8,7 @@ import io.synap.server.config.RedisConfig;
 import io.synap.server.config.RespConfig;
 import io.synap.server.config.ScriptsConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.KvOperationLabel;
 import io.synap.server.core.commandstats.KvStatusLabel;

@@ -11,7 +11,7 @@ import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;

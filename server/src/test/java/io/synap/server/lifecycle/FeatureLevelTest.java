@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SystemRecordAccountStore;
+import io.synap.server.control.account.SystemRecordAccountStore;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.net.URI;

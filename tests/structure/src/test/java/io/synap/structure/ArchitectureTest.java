@@ -38,6 +38,9 @@ final class ArchitectureTest {
     /** WebSockets, server-sent events and MCP are opened over HTTP, so they know it; it does not know them. */
     private static final List<String> TRANSPORTS = List.of("websocket", "sse", "mcp", "resp", "embedded");
 
+    /** The server's top-level packages, from the lowest layer to the highest. Packages of one layer may import each other. */
+    private static final List<List<String>> SERVER_LAYERS = List.of(List.of("config", "core"), List.of("cluster"), List.of("control"), List.of("transport"), List.of("data"), List.of("lifecycle"), List.of("cli"));
+
     /** It runs in the Vert.x of an application. */
     private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
             describe("the middleware for Vert.x", type -> type.getName().startsWith("io.synap.middleware.Vertx"));
@@ -219,40 +222,21 @@ final class ArchitectureTest {
     }
 
     @Test
-    void transportsDependOnNoFamily() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.synap.server.transport..")
-                .and()
-                .doNotHaveSimpleName("FastPath")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.synap.server.data..", "io.synap.server.lifecycle..")
-                .because("lifecycle hands the commands to each transport")
-                .check(CLASSES);
-    }
-
-    @Test
-    void theCoreDependsOnNoFamily() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.synap.server.core..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.synap.server.data..", "io.synap.server.lifecycle..")
-                .because("lifecycle has the one list of features")
-                .check(CLASSES);
-    }
-
-    @Test
-    void theCoreAndTheClusterDependOnNoTransport() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("io.synap.server.core..", "io.synap.server.cluster..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.synap.server.transport..")
-                .check(CLASSES);
+    void serverLayersImportOnlyLowerLayers() {
+        List<String> higherLayers = new ArrayList<>();
+        for (List<String> layer : SERVER_LAYERS.reversed()) {
+            List<String> packages = layer.stream().map(name -> packageOf("server." + name)).toList();
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(packages.toArray(String[]::new))
+                    .and()
+                    .doNotHaveSimpleName("FastPath")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(higherLayers.toArray(String[]::new))
+                    .check(CLASSES);
+            higherLayers.addAll(packages);
+        }
     }
 
     @Test
@@ -269,13 +253,13 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theServerHasFewTopLevelPackages() {
+    void everyServerPackageBelongsToALayer() {
         assertThat(CLASSES.stream()
                         .map(JavaClass::getPackageName)
                         .filter(name -> name.startsWith("io.synap.server."))
                         .map(name -> name.split("\\.", -1)[3])
                         .distinct())
-                .hasSizeLessThanOrEqualTo(8);
+                .containsExactlyInAnyOrderElementsOf(SERVER_LAYERS.stream().flatMap(List::stream).toList());
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.synap.server.cluster.sharding.RpcAttempts;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
-import io.synap.server.core.dispatch.ScatterGatherNames;
+import io.synap.server.control.listing.ScatterGatherNames;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.LeaderTracker;

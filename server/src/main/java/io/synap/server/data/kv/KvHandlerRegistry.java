@@ -1,7 +1,7 @@
 package io.synap.server.data.kv;
 
 import io.synap.engine.StorageEngine;
-import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.transport.http.HttpRouteBinder;

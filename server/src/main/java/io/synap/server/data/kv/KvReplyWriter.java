@@ -6,7 +6,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.node.KeyCounts;
 import io.synap.server.core.value.LargeValueBody;

@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.dispatch.ScatterGatherListing;
+import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle.family;
 
 import io.synap.extension.http.AccessRecordSink;
-import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.admin.HttpConnectionRegistry;
-import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.control.account.AccountAuthenticator;
+import io.synap.server.control.admin.HttpConnectionRegistry;
+import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.http;
 
 import io.synap.extension.http.AccessRecordSink;
-import io.synap.server.core.admin.HttpConnectionRegistry;
+import io.synap.server.control.admin.HttpConnectionRegistry;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;

@@ -3,7 +3,7 @@ package io.synap.server.transport.http;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.admin.ClientListEntry;
+import io.synap.server.control.admin.ClientListEntry;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;

@@ -2,8 +2,8 @@ package io.synap.server.transport.http;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.timeout.IdleStateHandler;
-import io.synap.server.core.admin.ClientListEntry;
-import io.synap.server.core.admin.HttpConnectionRegistry;
+import io.synap.server.control.admin.ClientListEntry;
+import io.synap.server.control.admin.HttpConnectionRegistry;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.security.Authenticator;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.core.admin.ClientListEntry;
+import io.synap.server.control.admin.ClientListEntry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

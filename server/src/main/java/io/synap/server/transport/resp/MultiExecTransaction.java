@@ -8,7 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.command.TransactionAdmission;
+import io.synap.server.core.node.TransactionAdmission;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.TransactionDryRun;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.websocket;
 
-import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.control.account.ConnectionCommandDescriptors;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
-import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;

@@ -3,7 +3,7 @@ package io.synap.server.core.hook;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.TempDirectories;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -20,7 +20,7 @@ import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;

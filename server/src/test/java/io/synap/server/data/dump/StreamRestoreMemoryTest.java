@@ -6,7 +6,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
-import io.synap.server.core.account.AccountFixture;
+import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.lifecycle.SynapServer;

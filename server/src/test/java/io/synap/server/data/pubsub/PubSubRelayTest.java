@@ -7,7 +7,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.SteppedMemberLinks;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.limit.FakeHeap;

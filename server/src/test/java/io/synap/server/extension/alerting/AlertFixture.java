@@ -9,7 +9,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.MiningControlMessage;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;

@@ -13,7 +13,7 @@ import io.synap.jobs.JobSettings;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.lang.reflect.Proxy;

@@ -10,7 +10,7 @@ import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.extension.ExtensionConfigMapper;

@@ -3,7 +3,7 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.RecentAnomalyDetector;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import io.synap.client.room.Trim;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
 import java.io.RandomAccessFile;

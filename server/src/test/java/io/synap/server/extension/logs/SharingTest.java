@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.From;
 import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.SteppedClock;
+import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
 import io.synap.server.extension.logs.ShareLinkFixture.Link;

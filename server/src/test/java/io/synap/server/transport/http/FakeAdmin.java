@@ -5,7 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.membership.ClusterAdmin;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.StubReplicationAdmin;
-import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.control.admin.ServerAdmin;
 import io.synap.server.core.security.OperationRequester;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.account.AccountFixture;
+import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.tls.CertificateReloader;

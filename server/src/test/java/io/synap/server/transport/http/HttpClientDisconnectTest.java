@@ -3,7 +3,7 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.core.account.AccountFixture;
+import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.DelayedAuthenticator;
 import io.synap.server.core.tls.ListenerTls;

@@ -3,7 +3,7 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.synap.server.core.admin.ServerAdmin;
+import io.synap.server.control.admin.ServerAdmin;
 import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;

@@ -7,7 +7,7 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.AccountFixture;
+import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.security.PermissionGrant;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
-import io.synap.server.core.account.AccountFixture;
+import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.security.PermissionGrant;

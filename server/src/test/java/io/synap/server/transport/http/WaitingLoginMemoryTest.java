@@ -3,7 +3,7 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.core.account.TestAccounts;
+import io.synap.server.control.account.TestAccounts;
 import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
 import java.net.Socket;

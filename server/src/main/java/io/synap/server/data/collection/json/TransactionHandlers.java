@@ -18,7 +18,7 @@ import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import io.synap.server.core.command.InternalQueues;
 import io.synap.server.core.command.ResourceAccessFilter;
-import io.synap.server.core.command.TransactionAdmission;
+import io.synap.server.core.node.TransactionAdmission;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;

@@ -4,7 +4,7 @@ import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.ScatterGatherListing;
+import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.core.admin.PerformanceDescriptors;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.PerformanceDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.performance.PerformanceHtmlReport;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.profile.Profiler;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;

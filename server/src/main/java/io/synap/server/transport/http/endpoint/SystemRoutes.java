@@ -2,8 +2,8 @@ package io.synap.server.transport.http.endpoint;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.admin.ServerAdmin;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerAdmin;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.HttpRouteBinder;

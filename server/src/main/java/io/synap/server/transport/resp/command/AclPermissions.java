@@ -2,7 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.core.account.User;
+import io.synap.server.control.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.ArrayList;
 import java.util.EnumSet;

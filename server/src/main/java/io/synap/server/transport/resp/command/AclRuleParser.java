@@ -3,7 +3,7 @@ package io.synap.server.transport.resp.command;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.account.User;
+import io.synap.server.control.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.command.AclPermissions.Keys;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.server.cluster.replica.ReplicationAdmin;
-import io.synap.server.core.account.AccountAuthenticator;
+import io.synap.server.control.account.AccountAuthenticator;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.control.account.AccountAuthenticator;
+import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;

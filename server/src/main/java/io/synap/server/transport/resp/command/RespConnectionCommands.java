@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.key.RespKeyArguments;

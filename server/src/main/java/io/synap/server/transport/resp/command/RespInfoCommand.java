@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.metrics.ProcessMetrics;
 import io.synap.server.core.node.DataNode;

@@ -7,7 +7,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.resp.Glob;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespSharedState;

@@ -10,7 +10,7 @@ import io.synap.server.cluster.forwarding.ForwardedChannel;
 import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.cluster.replica.ReplicationAdmin;
 import io.synap.server.cluster.replica.ReplicationStatusReport;
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.control.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespEventLoop;

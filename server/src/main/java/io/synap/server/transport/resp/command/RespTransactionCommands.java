@@ -2,7 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.control.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.MultiExecTransaction;
 import io.synap.server.transport.resp.RespClientState;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.account.User;
+import io.synap.server.control.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

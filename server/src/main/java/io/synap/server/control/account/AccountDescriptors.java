@@ -1,0 +1,206 @@
+package io.synap.server.control.account;
+
+import static io.synap.protocol.command.CommonCommandFields.MESSAGE;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.command.Spelling.Format;
+
+/** The commands and fields of users, API keys, roles and tokens. Immutable. */
+public final class AccountDescriptors {
+    // Arguments.
+    static final Field TOKEN = string("token", "An API key or a token.");
+    static final Field USER = string("user", "The name of the user.");
+    static final Field PASSWORD = string("password", "The password.");
+    static final Field AUTH_PASSWORD = PASSWORD.about("The password of the user.");
+    static final Field USERNAME = string("username", "The name of the user.");
+    static final Field EXPIRES_IN_SECONDS = integer("expires_in_seconds", "The seconds until it expires.")
+            .atLeast(1)
+            .canonically("expires_in_ms", Format.SECONDS, "The time until it expires; a multiple of 1000.");
+    private static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
+    static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
+    static final Field ENABLED = flag("enabled", "Whether it can be used to log in.");
+    static final Field RESOURCE = string(
+            "resource",
+            "kv, queue, stream, pubsub, logs, replay, admin or *, and after a colon a pattern of names, such as"
+                    + " kv:shop:*.");
+    private static final Field ACTION = string(
+            "action", "read, write, configure, admin or all; inspect for queues; -@dangerous for the resource *.");
+    static final Field OLD_PASSWORD =
+            string("old_password", "The present password. Users need it to change their own.");
+    static final Field NEW_PASSWORD = string("new_password", "The password.");
+    static final Field ACTIONS = array("actions", STRING, "Several actions, instead of action.");
+    static final Field NAME = string("name", "Its name.");
+    static final Field ALLOWED_IPS =
+            array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
+    private static final Field ID = string("id", "The id of the API key.");
+    static final Field ROLE = string("role", "The name of a role.");
+
+    // Members of results.
+    private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
+    private static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.")
+            .canonically("expires_in_ms", Format.SECONDS, "The time until it expires.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
+    static final Field PERMISSIONS = array("permissions", GRANT, "What is allowed.");
+    private static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
+    private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
+    private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "What is allowed.");
+    private static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
+    private static final FieldSchema API_KEY = type(
+            "ApiKey",
+            ID,
+            NAME,
+            USERNAME,
+            USER_PERMISSIONS,
+            ALLOWED_IPS,
+            ENABLED,
+            string("created_at", "The time of its creation, in ISO 8601.")
+                    .canonically("created_ms", Format.ISO_8601, "The time of its creation."),
+            optional(
+                    string("expires_at", "The time of its expiry, in ISO 8601.")
+                            .orNull()
+                            .canonically("expires_ms", Format.ISO_8601, "The time of its expiry."),
+                    string("key", "The secret. It is shown only once.")));
+    private static final FieldSchema ROLE_INFO = type(
+            "Role",
+            NAME,
+            USER_PERMISSIONS,
+            flag("built_in", "Whether the role belongs to the server, and cannot be changed."));
+
+    // These routes have handlers of their own.
+    static final CommandRoute PASSWORD_ROUTE = route(CommandRoute.post("/auth/users/{username}/password"));
+
+    static final CommandRoute ENABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/enable"))
+            .about("Enables a user.")
+            .reads(FieldSchema.NONE);
+
+    static final CommandRoute DISABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/disable"))
+            .about("Disables a user, also on open connections.")
+            .reads(FieldSchema.NONE);
+
+    static final CommandRoute ADD_ROLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/roles"))
+            .about("Gives a user one more role.")
+            .reads(ROLE);
+
+    static final CommandRoute REMOVE_ROLE_ROUTE = route(CommandRoute.delete("/auth/users/{username}/roles/{role}"))
+            .about("Takes a role from a user.")
+            .query(FieldSchema.NONE);
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    // What users may do for themselves.
+    static final CommandSpec AUTH_LOGIN = command(
+                    Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
+            .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
+            .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
+            .withoutLogin()
+            .with(CommandTrait.SIGN_IN)
+            .at(route(CommandRoute.post("/auth/login")));
+    static final CommandSpec AUTH_ME = command(
+                    Permission.READ, "auth.me", "Returns who the client is and what it may do.")
+            .answers(USER_INFO)
+            .with(CommandTrait.SIGN_IN)
+            .at(route(CommandRoute.get("/auth/me")));
+    static final CommandSpec CHANGE_PASSWORD = change(
+                    Permission.READ, "auth.password", "Changes a password. For your own, the current one is needed.")
+            .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
+            .answers(DONE)
+            .retried(RetrySafety.NEVER)
+            .at(PASSWORD_ROUTE);
+    static final CommandSpec AUTH_TOKEN = command(
+                    Permission.READ, "auth.token", "Returns a token for a user of an application.")
+            .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
+            .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
+            .at(route(CommandRoute.post("/auth/tokens")));
+    static final CommandSpec APIKEY_CREATE = change(
+                    Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
+            .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
+            .answers(DONE, field("key", API_KEY, "The API key with its secret."))
+            .retried(RetrySafety.NEVER)
+            .at(route(CommandRoute.post("/auth/keys")));
+    static final CommandSpec APIKEY_LIST = command(
+                    Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
+            .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
+            .at(route(CommandRoute.get("/auth/keys").listing("keys")));
+    static final CommandSpec APIKEY_REMOVE = change(Permission.READ, "apikey.remove", "Removes an API key.")
+            .takes(ID)
+            .answers(DONE)
+            .retried(RetrySafety.NEVER)
+            .at(route(CommandRoute.delete("/auth/keys/{id}")));
+    static final CommandSpec USER_CREATE = change(Permission.ADMIN, "user.create", "Creates a user.")
+            .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
+            .answers(DONE)
+            .at(route(CommandRoute.post("/auth/users")));
+    static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
+            .answers(SUCCESS, array("users", USER_INFO, "The users."))
+            .at(route(CommandRoute.get("/auth/users").listing("users")));
+    static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
+            .takes(USERNAME)
+            .answers(USER_INFO)
+            .at(route(CommandRoute.get("/auth/users/{username}")));
+    static final CommandSpec USER_CHANGE = change(
+                    Permission.ADMIN, "user.change", "Changes the permissions of a user, or enables or disables it.")
+            .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
+            .answers(DONE)
+            .pathVariables(ROLE)
+            .at(route(CommandRoute.patch("/auth/users/{username}")))
+            .at(ENABLE_ROUTE)
+            .at(DISABLE_ROUTE)
+            .at(ADD_ROLE_ROUTE)
+            .at(REMOVE_ROLE_ROUTE);
+    static final CommandSpec USER_REMOVE = change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
+            .takes(USERNAME)
+            .answers(DONE)
+            .at(route(CommandRoute.delete("/auth/users/{username}")));
+    static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
+            .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
+            .at(route(CommandRoute.get("/auth/roles").listing("roles")));
+    static final CommandSpec ROLE_SET = change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
+            .takes(NAME, optional(PERMISSIONS))
+            .answers(DONE)
+            .at(route(CommandRoute.put("/auth/roles/{name}")));
+    static final CommandSpec ROLE_REMOVE = change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
+            .takes(NAME)
+            .answers(DONE)
+            .at(route(CommandRoute.delete("/auth/roles/{name}")));
+
+    private AccountDescriptors() {}
+
+    /** The routes of accounts have the format of the hivellm/synap-compatible API, and are canonical too. */
+    private static CommandRoute route(CommandRoute route) {
+        return route.inDialect(ApiDialect.SHORT).withPrefixAlias();
+    }
+
+    private static CommandSpec command(Permission permission, String name, String summary) {
+        return ALL.other(permission, name, summary).with(CommandTrait.ON_LEADER);
+    }
+
+    /** One that changes accounts. Users manage their own at the price of any other request. */
+    private static CommandSpec change(Permission permission, String name, String summary) {
+        return command(permission, name, summary)
+                .with(CommandTrait.CHANGES_ACCOUNTS)
+                .flagged(RedisCommandFlag.WRITE)
+                .counts(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);
+    }
+}

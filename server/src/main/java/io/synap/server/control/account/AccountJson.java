@@ -1,0 +1,134 @@
+package io.synap.server.control.account;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.core.security.CidrRange;
+import io.synap.server.core.security.PermissionGrant;
+import io.synap.server.core.value.JsonObjectReader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Accounts as JSON, in records of {@link AccountStore}. Thread-safe, no state. */
+final class AccountJson {
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final int ELEMENTS_MAX = 100_000;
+    private static final String KEY_RULES = "key_rules";
+    private static final int REPLAY_LEVEL = 3;
+    private static final int INSPECT_LEVEL = 5;
+    private static final Pattern INSPECT_LEVEL_ACTIONS = Pattern.compile(
+            "\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + PermissionGrant.DENY_DANGEROUS + ")");
+
+    private AccountJson() {}
+
+    static String of(User user) {
+        Map<String, Object> members = new LinkedHashMap<>();
+        members.put("password", user.password());
+        members.put("enabled", user.enabled());
+        members.put("roles", user.roles());
+        members.put("grants", grants(user.grants()));
+        members.put("created", user.createdMillis());
+        if (!user.keyRules().isEmpty()) {
+            // Needs no feature level: a reader that ignores it finds the same permissions.
+            members.put(KEY_RULES, user.keyRules());
+        }
+        return write(members);
+    }
+
+    static User user(String name, String json) {
+        JsonObjectReader fields = read(json);
+        return new User(
+                name,
+                fields.text("password"),
+                fields.flag("enabled"),
+                fields.texts("roles", ELEMENTS_MAX),
+                grants(fields, "grants"),
+                fields.integer("created"),
+                fields.has(KEY_RULES) ? fields.texts(KEY_RULES, ELEMENTS_MAX) : List.of());
+    }
+
+    static String of(ApiKey key) {
+        Map<String, Object> members = new LinkedHashMap<>();
+        members.put("name", key.name());
+        members.put("user", key.user());
+        members.put("hash", key.hash());
+        members.put("grants", grants(key.grants()));
+        members.put("networks", key.networks().stream().map(CidrRange::toString).toList());
+        members.put("created", key.createdMillis());
+        members.put("expires", key.expiresMillis());
+        return write(members);
+    }
+
+    static ApiKey key(String id, String json) {
+        JsonObjectReader fields = read(json);
+        return new ApiKey(
+                id,
+                fields.text("name"),
+                fields.text("user"),
+                fields.text("hash"),
+                grants(fields, "grants"),
+                fields.texts("networks", ELEMENTS_MAX).stream()
+                        .map(CidrRange::of)
+                        .toList(),
+                fields.integer("created"),
+                fields.integer("expires"));
+    }
+
+    static String of(UserRole role) {
+        return write(Map.of("grants", grants(role.grants())));
+    }
+
+    static UserRole role(String name, String json) {
+        return new UserRole(name, grants(read(json), "grants"));
+    }
+
+    /** Grants as {@code [{resource, actions}]}. */
+    static List<Map<String, Object>> grants(List<PermissionGrant> grants) {
+        return grants.stream()
+                .map(grant -> Map.of("resource", grant.resource(), "actions", (Object) grant.actions()))
+                .toList();
+    }
+
+    /** The opposite of {@link #grants(List)}. */
+    static List<PermissionGrant> grants(JsonObjectReader fields, String name) {
+        List<PermissionGrant> grants = new ArrayList<>();
+        for (JsonNode each : fields.array(name, ELEMENTS_MAX)) {
+            JsonObjectReader grant = JsonObjectReader.of(each);
+            grants.add(PermissionGrant.of(grant.text("resource"), grant.list("actions", ELEMENTS_MAX)));
+        }
+        return grants;
+    }
+
+    /** The feature level that a reader of this record must understand. Quotes in the other texts of a record are escaped. */
+    static int level(String json) {
+        if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
+            return INSPECT_LEVEL;
+        }
+        return json.contains("\"resource\":\"" + PermissionDomain.REPLAY.text()) ? REPLAY_LEVEL : 1;
+    }
+
+    static JsonObjectReader fields(Map<String, Object> members) {
+        return JsonObjectReader.of(MAPPER.valueToTree(members));
+    }
+
+    private static JsonObjectReader read(String json) {
+        try {
+            return JsonObjectReader.of(MAPPER.readTree(json));
+        } catch (JsonProcessingException damaged) {
+            throw new IllegalArgumentException("the record of an account is no JSON", damaged);
+        }
+    }
+
+    private static String write(Map<String, Object> members) {
+        try {
+            return MAPPER.writeValueAsString(members);
+        } catch (JsonProcessingException wrong) {
+            throw new IllegalArgumentException("an account cannot be written", wrong);
+        }
+    }
+}

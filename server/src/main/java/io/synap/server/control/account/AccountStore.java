@@ -1,0 +1,39 @@
+package io.synap.server.control.account;
+
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the records of accounts, as durably as the data of clients. Thread-safe. */
+public interface AccountStore {
+    /** The version of a record that does not exist. */
+    long MISSING = 0;
+
+    /**
+     * A record.
+     *
+     * @param version changes with each write
+     * @param json the content, a JSON object
+     */
+    record Stored(long version, String json) {}
+
+    /** All records by their names. */
+    Map<String, Stored> all();
+
+    /** The record with this name; null if there is none. */
+    @Nullable
+    Stored find(String name);
+
+    /**
+     * Writes or removes a record that still has this version.
+     *
+     * @param json null to remove it
+     * @return completes when the write is as durable as the settings promise; fails with VERSION_MISMATCH if the record has
+     *     another version
+     */
+    CompletionStage<Void> write(String name, long version, @Nullable String json);
+
+    /** Calls the listener with the name of each record that changes, also through other nodes. */
+    void onChange(Consumer<String> listener);
+}

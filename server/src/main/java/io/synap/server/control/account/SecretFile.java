@@ -1,0 +1,96 @@
+package io.synap.server.control.account;
+
+import io.synap.protocol.file.DurableRename;
+import io.synap.protocol.text.TextEncoding;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.Base64;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A file whose only content is a secret, such as a secret of Docker or Kubernetes. No state. */
+public final class SecretFile {
+    private static final Logger LOG = LoggerFactory.getLogger(SecretFile.class);
+    private static final int RANDOM_BYTES = 32;
+    private static final int BYTES_MAX = 4096;
+
+    private SecretFile() {}
+
+    /**
+     * Reads a secret without a byte-order mark, and without the line feed at its end.
+     *
+     * @throws IOException if the file cannot be read, or the secret has too few characters
+     */
+    public static String read(Path file, int charsMin) throws IOException {
+        if (!Files.isReadable(file)) {
+            throw new IOException("the file " + file + " with a secret does not exist, or may not be read");
+        }
+        return checked(TextEncoding.readSecret(file, BYTES_MAX), charsMin, file.toString());
+    }
+
+    /**
+     * Returns a secret without the line feed at its end.
+     *
+     * @param source for the error message
+     * @throws IOException if the secret has too few characters
+     */
+    public static String checked(String content, int charsMin, String source) throws IOException {
+        String secret = withoutLineEnd(content);
+        if (secret.length() < charsMin) {
+            throw new IOException("the secret in " + source + " has less than " + charsMin + " characters");
+        }
+        return secret;
+    }
+
+    /** Reads the secret of a file, which is first created with a random one if it does not exist or is damaged. */
+    public static String readOrCreate(Path file, int charsMin, SecureRandom random) throws IOException {
+        if (!Files.exists(file)) {
+            write(file, random(random));
+        } else if (Files.isReadable(file) && isDamaged(file, charsMin)) {
+            LOG.warn("the secret in {} is damaged or has less than {} characters, and is replaced", file, charsMin);
+            write(file, random(random));
+        }
+        return read(file, charsMin);
+    }
+
+    /** A zeroed file would be a secret that everybody can guess. */
+    private static boolean isDamaged(Path file, int charsMin) throws IOException {
+        try {
+            String secret = withoutLineEnd(TextEncoding.readSecret(file, BYTES_MAX));
+            return secret.length() < charsMin || secret.indexOf(0) >= 0;
+        } catch (CharConversionException _) {
+            return true;
+        }
+    }
+
+    private static String withoutLineEnd(String content) {
+        return content.replaceFirst("\\r?\\n?$", "");
+    }
+
+    /** Replaces the file atomically. Only its owner can read it. */
+    static void write(Path file, String secret) throws IOException {
+        Path unfinished = file.resolveSibling(file.getFileName() + ".writing");
+        Files.deleteIfExists(unfinished);
+        Files.createFile(
+                unfinished, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        try (FileChannel channel = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+            channel.write(StandardCharsets.UTF_8.encode(secret + "\n"));
+            channel.force(true);
+        }
+        DurableRename.replace(unfinished, file);
+    }
+
+    /** A secret that nobody can guess, of letters, digits, dashes and underscores. */
+    public static String random(SecureRandom random) {
+        byte[] bytes = new byte[RANDOM_BYTES];
+        random.nextBytes(bytes);
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    }
+}

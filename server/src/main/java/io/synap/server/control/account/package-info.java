@@ -1,0 +1,5 @@
+/** Commands on users, API keys, roles and tokens. */
+@NullMarked
+package io.synap.server.control.account;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,228 @@
+package io.synap.server.control.admin;
+
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Spelling.Format;
+
+/** The commands and fields of replication and the cluster. Immutable. */
+public final class ClusterDescriptors {
+    // Arguments.
+    static final Field NODE = string("node", "The name of the member.");
+    static final Field TO =
+            string("to", "The voter that takes over the leadership. With it, node can be absent and means the leader.");
+    static final Field GROUP = integer("group", "The number of a shard group.");
+    static final Field NODES =
+            string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
+    static final Field LOST = array("lost", JsonType.INTEGER, "The numbers of further groups that are lost.");
+    static final Field DOWN = array(
+            "down",
+            JsonType.INTEGER,
+            "Groups that will return. A restored group stops waiting for them, and takes over no shard.");
+    static final Field DISCARD =
+            flag("discard", "Only remove the group's copies of shards that others have taken over.");
+    static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups that shall have no shards.");
+    static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
+    static final Field ADDRESS = string("address", "The host and the port for replication.");
+    static final Field REPLACE = flag("replace", "Give up data that the primary does not have.");
+
+    // Members of results.
+    private static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
+    private static final Field CHANGED = flag("changed", "False if it was so already.");
+    private static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
+    private static final Field OPERATIONS = integer("operations", "The number of operations.");
+    private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
+    private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
+    private static final Field STAGE =
+            string("stage", "What the connection does.").oneOf("connecting", "copying", "streaming", "away");
+    private static final Field SILENT_SECONDS =
+            number("silent_seconds", "The time since the last message.").canonically("silent_ms", Format.SECONDS);
+
+    // Objects, and groups of fields.
+    private static final FieldSchema MEMBER = type(
+            "Member",
+            string("name", "The name of the member."),
+            ADDRESS.about("The address at which the members reach it."),
+            ROLE.about("What the member does, such as leader, follower or spare."),
+            flag("answers", "Whether it responded."),
+            optional(
+                    integer("behind", "The number of entries that it lacks."),
+                    HTTP_PORT,
+                    integer("connections", "Its open client connections, including those that other members forward."),
+                    string("version", "The version of its server."),
+                    integer("understands", "The highest feature level that it understands."),
+                    array("other_limits", JsonType.STRING, "Its limits that differ from those of the leader.")));
+    private static final FieldSchema NODE_GROUP = type(
+            "NodeGroup",
+            GROUP,
+            LEADER,
+            array("members", JsonType.STRING, "The members, as name@host:port."),
+            array("shards", JsonType.INTEGER, "The shards that it serves."),
+            optional(
+                    array("leaving", JsonType.INTEGER, "The shards that are moving away."),
+                    integer("keys", "The number of its keys."),
+                    integer("used_bytes", "The memory of its data."),
+                    integer("feature_level", "The level that all its members understand.")));
+    private static final FieldSchema GROUP_SHARE = type(
+            "GroupShare",
+            GROUP,
+            integer("shards", "The number of its shards when the plan was made."),
+            integer("bytes", "Their memory."),
+            integer("disk_bytes", "Their history files."),
+            integer("planned_shards", "The number of its shards after the plan."),
+            integer("planned_bytes", "Their memory."),
+            integer("planned_disk_bytes", "Their history files."));
+    private static final FieldSchema SHARD_MOVE = type(
+            "ShardMove",
+            integer("shard", "The number of the shard."),
+            integer("from", "The group that had it."),
+            integer("to", "The group that gets it."),
+            integer("bytes", "Its memory when the plan was made."),
+            integer("disk_bytes", "Its history files."),
+            string("state", "The state of the migration.").oneOf("pending", "done", "failed"),
+            optional(string("reason", "Why it has failed.")));
+    private static final FieldSchema REBALANCE = type(
+            "Rebalance",
+            integer("id", "It grows with each rebalance; 0 for a dry run."),
+            string("state", "The state of the rebalance; planned for a dry run.")
+                    .oneOf("none", "planned", "running", "done", "cancelled"),
+            flag("automatic", "Whether a joining group has started it."),
+            flag("even", "Whether the groups are as even as the sizes of the shards allow, after the plan."),
+            integer("moved", "The number of shards that have migrated."),
+            integer("moved_bytes", "Their memory."),
+            integer("moved_disk_bytes", "Their history files."),
+            integer("pending", "The number of shards that have not migrated yet."),
+            integer("pending_bytes", "Their memory."),
+            integer("pending_disk_bytes", "Their history files."),
+            string("waits_for", "Why it makes no progress at present; otherwise empty."),
+            WITHOUT,
+            array("obstacles", JsonType.STRING, "Why the groups cannot become more even."),
+            array("groups", GROUP_SHARE, "The groups before and after the last plan."),
+            array("moves", SHARD_MOVE, "The migrations, in their order."));
+    private static final FieldSchema PRIMARY = type(
+            "Primary",
+            ADDRESS,
+            HTTP_PORT,
+            RESP_PORT,
+            STAGE,
+            string("problem", "Why the replica does not follow; empty if it does."),
+            integer("copied_bytes", "How much of the copy has arrived."),
+            integer("copy_bytes", "The size of the copy."),
+            optional(SILENT_SECONDS));
+    private static final FieldSchema LAG = type(
+            "Lag",
+            OPERATIONS,
+            integer("bytes", "The size of these operations."),
+            number("seconds", "The age of the oldest of them.").canonically("age_ms", Format.SECONDS));
+    private static final FieldSchema REPLICA_LAG = type(
+            "ReplicaLag",
+            field("applied", LAG, "What it has not applied."),
+            field("synced", LAG, "What it does not have on disk."));
+    private static final FieldSchema REPLICA = type(
+            "Replica",
+            string("name", "The name of the replica."),
+            ADDRESS,
+            HTTP_PORT,
+            RESP_PORT,
+            STAGE,
+            OPERATIONS,
+            field("lag", REPLICA_LAG, "How far the replica is behind."),
+            SILENT_SECONDS);
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    static final CommandSpec CLUSTER_STATUS = ALL.other(
+                    Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
+            .takes(optional(GROUP.about("The number of a shard group; by default that of the member that answers.")))
+            .answers(
+                    NODE,
+                    GROUP,
+                    LEADER,
+                    integer("term", "It grows with each election."),
+                    integer("feature_level", "The level of the data format that all members understand."),
+                    array("members", MEMBER, "The members of this shard group."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(CommandRoute.get("/api/v1/cluster"));
+    static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Transfers leadership to another member.")
+            .takes(optional(NODE, TO))
+            .answers(CHANGED)
+            .at(CommandRoute.post("/api/v1/cluster/drain"));
+    static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
+            .takes(NODE)
+            .answers(CHANGED)
+            .at(CommandRoute.post("/api/v1/cluster/remove"));
+    static final CommandSpec CLUSTER_GROUPS = ALL.other(
+                    Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
+            .answers(array("groups", NODE_GROUP, "The shard groups."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(CommandRoute.get("/api/v1/cluster/groups"));
+    static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
+                    "cluster.add_group", "Adds an empty cluster as a shard group.")
+            .takes(NODES)
+            .answers(GROUP)
+            .at(CommandRoute.post("/api/v1/cluster/add-group"));
+    static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
+                    "cluster.remove_group", "Removes a group without shards from the cluster.")
+            .takes(GROUP)
+            .answers(CHANGED)
+            .at(CommandRoute.post("/api/v1/cluster/remove-group"));
+    static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Migrates a shard to another shard group.")
+            .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
+            .answers(CHANGED)
+            .at(CommandRoute.post("/api/v1/cluster/move"));
+    static final CommandSpec CLUSTER_REBALANCE = ALL.admin(
+                    "cluster.rebalance", "Starts to even out the bytes of the shard groups, and returns the plan.")
+            .takes(optional(WITHOUT, DRY_RUN))
+            .answers(REBALANCE)
+            .at(CommandRoute.post("/api/v1/cluster/rebalance"));
+    static final CommandSpec CLUSTER_REBALANCE_STATUS = ALL.other(
+                    Permission.READ, "cluster.rebalance_status", "Returns the running or the last rebalance.")
+            .answers(REBALANCE)
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(CommandRoute.get("/api/v1/cluster/rebalance"));
+    static final CommandSpec CLUSTER_REBALANCE_CANCEL = ALL.admin(
+                    "cluster.rebalance_cancel", "Ends the running rebalance after its present migration.")
+            .answers(REBALANCE)
+            .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
+    static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
+                    "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
+            .takes(GROUP, optional(LOST, DOWN, DISCARD))
+            .answers(integer("shards", "The number of shards that were taken over or discarded."))
+            .at(CommandRoute.post("/api/v1/cluster/take-over"));
+    static final CommandSpec REPLICATION_INFO = ALL.other(
+                    Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
+            .answers(
+                    ROLE,
+                    string("history", "The id of the line of writes that this data belongs to."),
+                    OPERATIONS,
+                    integer("port", "The port for replicas."),
+                    optional(field("primary", PRIMARY, "The primary of a replica.")),
+                    array("replicas", REPLICA, "The replicas of this server."))
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(CommandRoute.get("/api/v1/replication"));
+    static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
+                    "replication.follow", "Makes the server a replica of another one.")
+            .takes(ADDRESS, optional(REPLACE))
+            .answers(ROLE, CHANGED)
+            .at(CommandRoute.post("/api/v1/replication/follow"));
+    static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
+            .answers(ROLE, CHANGED)
+            .at(CommandRoute.post("/api/v1/replication/promote"));
+
+    private ClusterDescriptors() {}
+}

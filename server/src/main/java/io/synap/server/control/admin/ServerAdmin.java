@@ -1,0 +1,81 @@
+package io.synap.server.control.admin;
+
+import io.synap.server.cluster.membership.ClusterAdmin;
+import io.synap.server.cluster.replica.ReplicationAdmin;
+import io.synap.server.core.security.OperationRequester;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/** The administrative interface of the server, for commands and routes. Implementations are thread-safe. */
+public interface ServerAdmin {
+    /** Whether the server can execute requests, and the reason if it cannot. */
+    record Readiness(boolean ready, String reason) {
+        public static final Readiness READY = new Readiness(true, "");
+    }
+
+    /** Counters of key-value commands of all transports since the start. */
+    record KvCounts(long gets, long sets, long dels, long hits, long misses) {}
+
+    /** A text of the given type. */
+    record Page(String contentType, String text) {}
+
+    String version();
+
+    long uptimeMillis();
+
+    Readiness readiness();
+
+    /** A section of the server's description, or all sections; the values are text, numbers, booleans, maps and lists. */
+    Map<String, Object> info(String section);
+
+    KvCounts kvCounts();
+
+    /**
+     * All metrics, collected outside the event loops.
+     *
+     * @param accept the header Accept of the request; empty without one
+     */
+    CompletionStage<Page> scrape(String accept);
+
+    /** Takes a snapshot; completes when it is in the manifest. The requester then receives an event. */
+    CompletionStage<Void> snapshotNow(OperationRequester by);
+
+    /**
+     * Makes a backup in a folder; completes with a line that describes it. The requester then receives an event.
+     *
+     * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if the name cannot be a folder's name
+     */
+    CompletionStage<String> backup(String name, OperationRequester by);
+
+    /** The settings in force, each with name, value, source, live, default, allowed and description. */
+    List<Map<String, Object>> settings();
+
+    /**
+     * Reads the configuration file again. Completes with the settings that have changed, each with name, value and applied.
+     */
+    CompletionStage<List<Map<String, Object>>> reloadSettings();
+
+    /**
+     * Changes a setting until the server stops or reads its file again. In a cluster, a replicated setting is committed for all members.
+     *
+     * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if it is unknown, needs a restart or refuses the value
+     */
+    CompletionStage<Void> changeSetting(String name, String value);
+
+    /** The slow commands of the Redis protocol, newest first. */
+    List<Map<String, Object>> slowLog();
+
+    void resetSlowLog();
+
+    ReplicationAdmin replication();
+
+    /** @throws io.synap.protocol.error.SynapException NOT_SUPPORTED if the server is no member of a cluster */
+    ClusterAdmin cluster();
+
+    /** The HTTP addresses of the members of this server's shard group; empty if it is no member of a cluster. */
+    List<String> memberAddresses();
+
+    /** The connections of the other transports, each with at least protocol, id and addr. */
+    List<Map<String, Object>> clients();
+}

@@ -1,0 +1,108 @@
+package io.synap.server.control.admin;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.BinaryNameEscaper;
+import io.synap.server.core.command.InfoPermissionFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Handlers for server commands: info, clients, settings. Confined to one event loop. */
+public final class ServerAdminHandlers {
+    private final ServerAdmin admin;
+    private final HttpConnectionRegistry clients;
+    private final CommandRegistry registry;
+
+    /** Adds the commands to the registry. */
+    public ServerAdminHandlers(ServerAdmin admin, HttpConnectionRegistry clients, CommandRegistry registry) {
+        this.admin = admin;
+        this.clients = clients;
+        this.registry = registry;
+        registry.add(ServerCommandDescriptors.SERVER_INFO, this::info)
+                .add(ServerCommandDescriptors.CLIENT_LIST, this::clients)
+                .add(ServerCommandDescriptors.CLIENT_KILL, this::disconnect)
+                .add(ServerCommandDescriptors.CONFIG_SHOW, this::settings)
+                .add(ServerCommandDescriptors.CONFIG_RELOAD, this::reload)
+                .add(ServerCommandDescriptors.CONFIG_SET, this::change)
+                .add(ServerCommandDescriptors.SLOWLOG_LIST, this::slowLog)
+                .add(ServerCommandDescriptors.SLOWLOG_RESET, this::resetSlowLog)
+                .add(ServerCommandDescriptors.COMMAND_LIST, this::commands);
+        new ReplicationHandlers(admin.replication()).register(registry);
+        new ClusterHandlers(admin).register(registry);
+    }
+
+    /** Answers the server's description, or one section of it. */
+    private void info(CommandCall call) {
+        String section = call.arguments().textOrNull(ServerCommandDescriptors.SECTION);
+        Map<String, Object> info = admin.info(section == null ? "" : section);
+        if (info.isEmpty()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there is no section '" + section + "'");
+        }
+        call.out().any(InfoPermissionFilter.visible(info, call.allowed().rights()));
+    }
+
+    /** Lists the connections of all transports. */
+    private void clients(CommandCall call) {
+        ClientListWriter.begin(call.out());
+        call.defer(new ClientListWriter(clients, admin));
+    }
+
+    /** Disconnects the client of any transport that has the id. */
+    private void disconnect(CommandCall call) {
+        if (!clients.disconnect(call.number(0, ServerCommandDescriptors.ID.name()))) {
+            throw new SynapException(ErrorCode.CLIENT_NOT_FOUND);
+        }
+        call.out().beginObject().name("disconnected").flag(true).endObject();
+    }
+
+    /** Lists the settings in force, and where they come from. */
+    private void settings(CommandCall call) {
+        List<Map<String, Object>> all = admin.settings();
+        write(call.out(), all);
+    }
+
+    /** Reads the configuration file again. */
+    private void reload(CommandCall call) {
+        call.await(admin.reloadSettings(), changes -> write(call.out(), changes));
+    }
+
+    private void change(CommandCall call) {
+        NativeByteString name = new NativeByteString();
+        call.name(0, name, ServerCommandDescriptors.NAME.name());
+        call.await(
+                admin.changeSetting(
+                        BinaryNameEscaper.of(name.toArray()),
+                        call.payload().text(ServerCommandDescriptors.SETTING_VALUE)),
+                _ -> call.out().beginObject().name("success").flag(true).endObject());
+    }
+
+    private void slowLog(CommandCall call) {
+        List<Map<String, Object>> entries = admin.slowLog();
+        call.out().beginObject().name("entries").any(entries);
+        call.out().name("count").number(entries.size()).endObject();
+    }
+
+    private void resetSlowLog(CommandCall call) {
+        admin.resetSlowLog();
+        call.out().beginObject().name("success").flag(true).endObject();
+    }
+
+    private static void write(ResultEncoder out, List<Map<String, Object>> settings) {
+        out.beginObject().name("settings").any(settings);
+        out.name("count").number(settings.size()).endObject();
+    }
+
+    private void commands(CommandCall call) {
+        Set<String> names = registry.names();
+        ResultEncoder out = call.out().beginObject().name("commands").beginArray();
+        for (String name : names) {
+            out.text(name);
+        }
+        out.endArray().name("count").number(names.size()).endObject();
+    }
+}

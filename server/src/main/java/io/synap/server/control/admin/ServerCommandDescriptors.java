@@ -1,0 +1,400 @@
+package io.synap.server.control.admin;
+
+import static io.synap.protocol.command.CommonCommandFields.COUNT;
+import static io.synap.protocol.command.CommonCommandFields.MESSAGE;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.ofValue;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.RedisCommandFlag.FAST;
+import static io.synap.protocol.command.RedisCommandFlag.LOADING;
+import static io.synap.protocol.command.RedisCommandFlag.NOSCRIPT;
+import static io.synap.protocol.command.RedisCommandFlag.READONLY;
+import static io.synap.protocol.command.RedisCommandFlag.STALE;
+
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.KeySpec;
+import io.synap.protocol.command.ListOrder;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.command.Spelling.Format;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.profile.Profiler;
+import java.util.Arrays;
+import java.util.Locale;
+
+/** The commands and fields of the server itself. Immutable. */
+public final class ServerCommandDescriptors {
+    // Arguments.
+    public static final Field NAME = string("name", "Its name.");
+    static final Field SECTION =
+            string("section", "One section, such as server or memory. Without it, all sections are returned.");
+    static final Field SETTING_VALUE = string("value", "The value as text, written as in config.yml.");
+    static final Field ID = integer("id", "The id of the connection.");
+    public static final Field DURATION_MS = integer(
+                    "duration_ms",
+                    "How long to record, at most 300,000; 30,000 by default. The reply comes afterwards.")
+            .atLeast(Profiler.DURATION_MILLIS_MIN);
+    public static final Field EVENT = string(
+                    "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
+            .oneOf("cpu", "java", "alloc");
+    public static final Field COLLAPSED = flag("collapsed", "Also return collapsed stacks.");
+
+    // Members of results.
+    private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
+    private static final Field ADDR = string("addr", "The address of the client.");
+    private static final Field STATUS = string("status", "The state of the server.");
+    private static final Field REASON = string("reason", "Why it is not ready, or what needs attention.");
+
+    // Objects, and groups of fields.
+    private static final FieldSchema COMMAND = type(
+            "Command",
+            string(
+                    "command",
+                    "The name of the command, as in x-synap-command of the other operations. command.list returns all"
+                            + " names."),
+            optional(
+                    map("payload", JsonType.ANY, "The arguments of the command."),
+                    field("request_id", anyOf(STRING, INTEGER), "The id of the request, which the response repeats."),
+                    string(
+                            "session",
+                            "32 hexadecimal digits that the client chooses. In a session, a repeated request is"
+                                    + " executed once."),
+                    integer("number", "The number of the request in the session, from 1."),
+                    integer("answered_below", "The client has the responses to all lower numbers."),
+                    integer("attempt", "How often the client has sent this request, from 1."),
+                    string(
+                            "retry_id",
+                            "32 hexadecimal digits that all attempts of a write without a number share. An attempt"
+                                    + " is refused after a later one."),
+                    DurabilityRequirement.DISK,
+                    DurabilityRequirement.REPLICAS,
+                    integer("replicas_timeout_ms", "How long the response waits for replicas.")));
+    private static final FieldSchema OPERATION_RESULT = FieldSchema.of(
+            SUCCESS,
+            optional(NAME),
+            MESSAGE,
+            optional(REQUEST_ID, string("room", "The room to which the result is published.")));
+    private static final FieldSchema SETTING = type(
+            "Setting",
+            NAME,
+            SETTING_VALUE.about("The value as text. Secrets are hidden."),
+            optional(
+                    string("source", "Where the value comes from."),
+                    flag("live", "Whether a reload can change it."),
+                    string("default", "The value that it has unless it is set."),
+                    string("allowed", "Which values it can have."),
+                    string("description", "What it does."),
+                    flag("applied", "False if the change needs a restart.")));
+    private static final Field SETTINGS = array("settings", SETTING, "The settings.");
+    private static final FieldSchema SLOW_COMMAND = type(
+            "SlowCommand",
+            ID.about("The number of the entry."),
+            integer("timestamp", "The time of the command.").canonically("time_ms"),
+            integer("duration_micros", "Its duration in microseconds.")
+                    .canonically("duration_ms", Format.MICROSECONDS, "Its duration."),
+            array("arguments", STRING, "The command and its arguments."),
+            ADDR,
+            NAME.about("The name of the client."));
+    private static final FieldSchema CLIENT = type(
+            "Client",
+            string("protocol", "The protocol of the connection."),
+            ID,
+            ADDR,
+            optional(string("user", "The user or the key that has logged in.")),
+            integer("age", "The seconds since it connected.")
+                    .canonically("age_ms", Format.SECONDS, "The time since it connected, in whole seconds."),
+            optional(
+                    integer("idle", "The seconds since its last request.")
+                            .canonically(
+                                    "idle_ms", Format.SECONDS, "The time since its last request, in whole seconds."),
+                    integer("requests", "The number of its requests."),
+                    flag("events", "Whether it receives server-sent events."),
+                    NAME,
+                    string("cmd", "Its last command.")));
+    private static final FieldSchema PROFILED_METHOD = type(
+            "ProfiledMethod",
+            string("method", "Its class and its name; for an allocation, new and the type."),
+            number("self_percent", "The share of the stacks that end in it."),
+            number("total_percent", "The share of the stacks that contain it."));
+
+    // These routes have handlers of their own.
+    public static final CommandRoute SNAPSHOT_ROUTE = CommandRoute.post("/snapshot")
+            .withPrefixAlias()
+            .about("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
+            .answers(OPERATION_RESULT);
+
+    public static final CommandRoute HEALTH_ROUTE = CommandRoute.get("/health")
+            .withPrefixAlias()
+            .about("Whether the server is healthy, with its version.")
+            .answers(
+                    STATUS,
+                    string("service", "Always synap."),
+                    string("version", "The version of the server."),
+                    integer("uptime_ms", "The time since its start."),
+                    flag("ready", "Whether it can serve requests."),
+                    optional(REASON));
+
+    public static final CommandRoute LIVE_ROUTE = CommandRoute.get("/health/live")
+            .withPrefixAlias()
+            .about("Whether the process is running.")
+            .answers(STATUS);
+
+    public static final CommandRoute READY_ROUTE = CommandRoute.get("/health/ready")
+            .withPrefixAlias()
+            .about("Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
+            .answers(STATUS, optional(REASON));
+
+    public static final CommandRoute LOKI_READY_ROUTE = CommandRoute.get("/ready")
+            .about("The same as /health/ready, at the path where clients of Loki ask.")
+            .answers(STATUS, optional(REASON));
+
+    public static final CommandRoute THRESHOLDS_ROUTE = CommandRoute.get("/health/metrics")
+            .withPrefixAlias()
+            .about("Whether something is over its threshold; what it is, for clients that may read metrics.")
+            .answers(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
+
+    public static final CommandRoute METRICS_ROUTE = CommandRoute.get("/metrics")
+            .withPrefixAlias()
+            .answersAs("text/plain")
+            .about("Metrics in Prometheus' text format.");
+
+    public static final CommandRoute SUMMARY_ROUTE = CommandRoute.get("/metrics/summary")
+            .withPrefixAlias()
+            .about("The main figures of the performance monitor.")
+            .answers(
+                    STATUS,
+                    PerformanceDescriptors.SUMMARY,
+                    integer("finding_count", "How many resources and operations are over their thresholds."));
+
+    public static final CommandRoute COMMAND_ROUTE = CommandRoute.post("/api/v1/command")
+            .about("Execute any command by name.")
+            .reads(ofValue(COMMAND, "The command and its arguments."))
+            .answers(
+                    SUCCESS,
+                    REQUEST_ID,
+                    any("payload", "The result of the command; null if it has failed."),
+                    string("error", "Why the command has failed.").orNull(),
+                    field("code", anyOf(JsonType.ERROR_CODE, JsonType.NULL), "The stable name of the error."),
+                    optional(
+                            array("ignored", STRING, "The fields of the payload that the command has not read."),
+                            integer("replicas", "How many replicas have the write, if replicas was asked for.")));
+
+    public static final CommandRoute PROFILE_ROUTE = CommandRoute.post("/api/v1/profile")
+            .query(optional(DURATION_MS, EVENT, COLLAPSED))
+            .answers(
+                    string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
+                    string("unit", "The unit of the weights.").oneOf("microseconds", "samples", "bytes"),
+                    integer("started_ms", "When the recording started."),
+                    integer("duration_ms", "How long it lasted."),
+                    integer("samples", "The number of samples."),
+                    integer("lost_samples", "The samples that the recorder had no room for."),
+                    integer("weight", "The weight of all samples."),
+                    array("methods", PROFILED_METHOD, "The 30 methods with the most weight of their own."),
+                    string("flame_graph", "An HTML page that loads nothing."),
+                    optional(string(
+                            "collapsed",
+                            "One line for each stack: the thread and the frames with semicolons between them,"
+                                    + " a blank, the weight.")));
+
+    public static final CommandRoute BACKUP_ROUTE = CommandRoute.post("/backups")
+            .withPrefixAlias()
+            .about("Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
+                    + " Prefer: respond-async.")
+            .query(NAME)
+            .answers(OPERATION_RESULT);
+
+    public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
+
+    public static final CommandSpec COMMAND_COMMAND =
+            server(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE);
+    public static final CommandSpec INFO =
+            server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
+    public static final CommandSpec CONFIG = server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.");
+    public static final CommandSpec ACL = server(
+                    Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
+            .with(CommandTrait.SECRETS);
+    public static final CommandSpec TIME =
+            server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST);
+    public static final CommandSpec LOLWUT =
+            server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST);
+    public static final CommandSpec MEMORY = server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
+            .on(PermissionDomain.KV);
+    public static final CommandSpec MODULE =
+            server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec MONITOR =
+            admin("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec SLOWLOG = server(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands.");
+    public static final CommandSpec LATENCY = server(Permission.ADMIN, "LATENCY", -2, "Reports latency events.");
+    public static final CommandSpec ROLE =
+            server(Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
+    public static final CommandSpec REPLICAOF =
+            admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec SLAVEOF =
+            admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec REPLCONF = server(
+                    Permission.READ,
+                    "REPLCONF",
+                    -2,
+                    "Tells another server where its replicas connect.",
+                    NOSCRIPT,
+                    LOADING,
+                    STALE,
+                    RedisCommandFlag.NO_AUTH)
+            .counts(RateLimitClass.FREE)
+            .with(CommandTrait.SECRETS);
+    public static final CommandSpec FAILOVER =
+            admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
+    public static final CommandSpec CLUSTER = server(Permission.READ, "CLUSTER", -2, "Reports on the cluster.");
+    public static final CommandSpec SENTINEL = server(
+            Permission.READ, "SENTINEL", -2, "Names the cluster's leader to clients that are configured for Sentinel.");
+    public static final CommandSpec DEBUG =
+            admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec WAIT = server(
+                    Permission.READ,
+                    "WAIT",
+                    3,
+                    "Waits until replicas have the last write of the connection.",
+                    NOSCRIPT,
+                    RedisCommandFlag.BLOCKING)
+            .with(CommandTrait.WAITS);
+    public static final CommandSpec WAITAOF = server(
+                    Permission.READ,
+                    "WAITAOF",
+                    4,
+                    "Waits until the last write of the connection is on disk, here and on replicas.",
+                    NOSCRIPT,
+                    RedisCommandFlag.BLOCKING)
+            .with(CommandTrait.WAITS);
+    public static final CommandSpec SAVE = admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
+            .with(CommandTrait.RESPONDS_ASYNC)
+            .at(SNAPSHOT_ROUTE);
+    public static final CommandSpec BGSAVE = admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT);
+    public static final CommandSpec BGREWRITEAOF =
+            admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT);
+    public static final CommandSpec LASTSAVE =
+            server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST);
+    public static final CommandSpec SHUTDOWN = admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
+    // What the Redis protocol does not have, or has as a subcommand.
+    static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
+            .takes(optional(SECTION))
+            .answers(ofValue(mapOf(JsonType.ANY), "Statistics by their names, as in INFO of the Redis protocol."))
+            .at(CommandRoute.get("/info")
+                    .withPrefixAlias()
+                    .about("Information about the server, or one section of it."));
+    static final CommandSpec COMMAND_LIST = ALL.other(
+                    Permission.READ, "command.list", "Lists the names of all commands.")
+            .answers(array("commands", STRING, "The names of the commands."), COUNT);
+    static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the effective settings.")
+            .answers(SETTINGS, COUNT)
+            .at(CommandRoute.get("/config")
+                    .withPrefixAlias()
+                    .about("The settings in force, and where they come from."));
+    static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reloads the configuration file.")
+            .answers(SETTINGS, COUNT)
+            .at(CommandRoute.post("/config/reload")
+                    .withPrefixAlias()
+                    .about("Read the configuration file again. The answer lists what has changed;"
+                            + " applied is false for settings that need a restart."));
+    static final CommandSpec CONFIG_SET = ALL.admin(
+                    "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
+            .takes(NAME, SETTING_VALUE)
+            .answers(SUCCESS)
+            .at(CommandRoute.put("/api/v1/config/{name}"));
+    static final CommandSpec SLOWLOG_LIST = ALL.admin(
+                    "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
+            .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
+            .at(CommandRoute.get("/api/v1/slowlog").listing("entries", ListOrder.ID_DESCENDING));
+    static final CommandSpec SLOWLOG_RESET = ALL.admin("slowlog.reset", "Empties the slow log.")
+            .answers(SUCCESS)
+            .at(CommandRoute.delete("/api/v1/slowlog"));
+    static final CommandSpec CLIENT_LIST = ALL.admin("client.list", "Lists the connections of all transports.")
+            .answers(array("clients", CLIENT, "The connections."), COUNT)
+            .at(CommandRoute.get("/clients")
+                    .listing("clients", ListOrder.ID_ASCENDING)
+                    .withPrefixAlias());
+    static final CommandSpec CLIENT_KILL = ALL.admin("client.kill", "Closes a connection.")
+            .takes(ID)
+            .answers(flag("disconnected", "Whether the connection was closed."))
+            .at(CommandRoute.delete("/clients/{id}")
+                    .withPrefixAlias()
+                    .about("Disconnect the client of any transport that has this id in the list."));
+    static final CommandSpec HEALTH = route(Permission.READ, "server.health", "Returns whether the server is healthy.")
+            .counts(RateLimitClass.FREE)
+            .withoutLogin()
+            .at(HEALTH_ROUTE)
+            .at(LIVE_ROUTE)
+            .at(READY_ROUTE)
+            .at(LOKI_READY_ROUTE)
+            .at(THRESHOLDS_ROUTE);
+    static final CommandSpec METRICS = route(Permission.READ, "server.metrics", "Returns metrics.")
+            .counts(RateLimitClass.FREE)
+            .with(CommandTrait.ON_ALL_NAMES)
+            .at(METRICS_ROUTE)
+            .at(SUMMARY_ROUTE);
+    static final CommandSpec PAGE = route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
+            .withoutLogin()
+            .pathVariables(string("file", "The name of the file."));
+    static final CommandSpec OPENAPI = route(Permission.READ, "server.openapi", "Returns the OpenAPI document.")
+            .withoutLogin();
+    static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
+            .withoutLogin()
+            .with(CommandTrait.ON_LEADER);
+    // The command in it counts.
+    static final CommandSpec CALL = route(Permission.READ, "server.call", "Executes a command by its name.")
+            .counts(RateLimitClass.FREE)
+            .withoutLogin()
+            .with(CommandTrait.ON_LEADER)
+            .at(COMMAND_ROUTE);
+    static final CommandSpec MCP = route(
+                    Permission.READ, "server.mcp", "Handles a request of the Model Context Protocol.")
+            .counts(RateLimitClass.FREE)
+            .with(CommandTrait.ON_LEADER, CommandTrait.WAITS);
+    static final CommandSpec PROFILE = route(
+                    Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
+            .at(PROFILE_ROUTE);
+    static final CommandSpec BACKUP = route(Permission.ADMIN, "server.backup", "Takes a backup.")
+            .flagged(READONLY)
+            .with(CommandTrait.RESPONDS_ASYNC)
+            .at(BACKUP_ROUTE);
+
+    private ServerCommandDescriptors() {}
+
+    private static CommandSpec server(
+            Permission permission, String name, int arity, String summary, RedisCommandFlag... flags) {
+        return ALL.other(permission, "server." + name.toLowerCase(Locale.ROOT), summary)
+                .redisOnly(name, arity, KeySpec.NONE, flags);
+    }
+
+    private static CommandSpec admin(String name, int arity, String summary, RedisCommandFlag... flags) {
+        RedisCommandFlag[] all = Arrays.copyOf(flags, flags.length + 1);
+        all[flags.length] = RedisCommandFlag.ADMIN;
+        return server(Permission.ADMIN, name, arity, summary, all);
+    }
+
+    /** One that only HTTP has. */
+    private static CommandSpec route(Permission permission, String name, String summary) {
+        return ALL.other(permission, name, summary).unnamed();
+    }
+}

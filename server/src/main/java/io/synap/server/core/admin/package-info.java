@@ -1,5 +1,0 @@
-/** Commands about the server itself, and the list of its clients. */
-@NullMarked
-package io.synap.server.core.admin;
-
-import org.jspecify.annotations.NullMarked;

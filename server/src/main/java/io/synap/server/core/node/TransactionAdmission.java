@@ -1,0 +1,87 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.error.SynapException;
+
+/**
+ * Admits the commands of EXEC or {@code transaction.run} as a whole. Otherwise only their removals and acknowledgements would happen
+ * when memory or disk are full. Confined to one thread.
+ */
+public final class TransactionAdmission {
+    /** What the operation on one name adds to the size of a transaction, beside its arguments. */
+    private static final int OPERATION_BYTES = 96;
+
+    private boolean writes;
+    private boolean hasScript;
+    private boolean needsDisk;
+    private long keyBytes;
+    private long messageBytes;
+
+    /** The estimated size of the writes before the last one. A command that has started is not stopped by the limit. */
+    private long earlierWriteBytes;
+
+    private long lastWriteBytes;
+
+    /**
+     * @param bytes the approximate size of its arguments
+     * @param names the number of its keys, queues or rooms
+     */
+    public void add(CommandSpec command, long bytes, long names) {
+        if (command.writes()) {
+            earlierWriteBytes += lastWriteBytes;
+            lastWriteBytes = bytes + OPERATION_BYTES * names;
+        }
+        writes |= command.writes();
+        hasScript |= command.isScriptThatMayWrite();
+        needsDisk |= command.has(CommandTrait.NEEDS_DISK);
+        long growth = command.has(RedisCommandFlag.DENYOOM) ? bytes : 0;
+        if (command.domain() == PermissionDomain.KV) {
+            keyBytes += growth;
+        } else {
+            messageBytes += growth;
+        }
+    }
+
+    /**
+     * Checks the node, its memory and its disk. Outside a shard transaction it can evict keys and seal events for that.
+     *
+     * @throws SynapException OUT_OF_MEMORY, DISK_FULL, LIMIT_REACHED, or as {@link ShardAccessor#ensureServing}
+     */
+    public void check(ShardAccessor access) {
+        if (!writes) {
+            return;
+        }
+        access.ensureServing();
+        access.transactionLimit().check(earlierWriteBytes, "the writes of the transaction");
+        if (needsDisk) {
+            access.ensureDiskSpace();
+        }
+        if (hasScript) {
+            access.admitScript(false);
+        }
+        if (messageBytes > 0) {
+            access.admit(messageBytes);
+        }
+        if (keyBytes > 0) {
+            access.admitEntry(keyBytes + messageBytes, 0, 0);
+        }
+    }
+
+    /**
+     * Prepares the shard transaction of the accessor, after {@link #check} and before the first command.
+     *
+     * @throws ShardBusyException as {@link RoomKeyspaceAdapter#lockExclusiveGroups}
+     */
+    public void prepare(ShardAccessor access) {
+        if (!writes) {
+            return;
+        }
+        access.rooms().lockExclusiveGroups();
+        if (hasScript || keyBytes + messageBytes > 0) {
+            access.transaction().markAdmitted();
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.synap.server.control.account;
+
+import static io.synap.server.control.account.AccountFixture.HOME;
+import static io.synap.server.control.account.AccountFixture.PASSWORD;
+import static io.synap.server.control.account.AccountFixture.TEST;
+import static io.synap.server.control.account.AccountFixture.await;
+import static io.synap.server.control.account.AccountFixture.errorOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.control.account.AccountWriter.Author;
+import io.synap.server.control.account.AccountWriter.NewKey;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Changes that are applied after their author has lost the permission. */
+final class AccountWriterTest {
+    private static final List<String> ADMIN = List.of(UserRole.ADMIN);
+
+    @Test
+    void aDemotedAdministratorChangesOnlyItsOwnKeys() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            lab.user("eve", UserRole.ADMIN);
+            Author eve = Author.of(lab.login("eve"), HOME);
+            await(lab.changes.putRole(eve, "unused", List.of()));
+            ApiKey ofRoot = await(lab.changes.createKey(eve, keyOf("root"))).key();
+            await(lab.changes.setRights(TEST, "eve", List.of(), List.of()));
+
+            Stream.<CompletionStage<?>>of(
+                            lab.changes.setRights(eve, "eve", ADMIN, List.of()),
+                            lab.changes.putUser(eve, "eve", "", user -> user.withRights(ADMIN, List.of())),
+                            lab.changes.createUser(eve, "other", "", ADMIN, List.of()),
+                            lab.changes.setPassword(eve, "root", "another horse"),
+                            lab.changes.setEnabled(eve, "eve", true),
+                            lab.changes.putRole(eve, "unused", List.of()),
+                            lab.changes.removeRole(eve, "unused"),
+                            lab.changes.createKey(eve, keyOf("root")),
+                            lab.changes.removeKey(eve, ofRoot.id()),
+                            lab.changes.removeUser(eve, "root"))
+                    .forEach(change -> assertThat(errorOf(() -> await(change))).isEqualTo(ErrorCode.NO_PERMISSION));
+
+            ApiKey own = await(lab.changes.createKey(eve, keyOf("eve"))).key();
+            await(lab.changes.removeKey(eve, own.id()));
+        }
+    }
+
+    @Test
+    void aLoginCreatesNoKeyAfterAResetOfItsPassword() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            Author before = Author.of(lab.login("root"), HOME);
+            await(lab.changes.setPassword(TEST, "root", "the reset horse"));
+
+            assertThat(errorOf(() -> await(lab.changes.createKey(before, keyOf("root")))))
+                    .isEqualTo(ErrorCode.UNAUTHENTICATED);
+        }
+    }
+
+    @Test
+    void onlyOneOfTwoGuestsCreatesTheFirstAdministrator() {
+        try (AccountFixture lab = AccountFixture.open()) {
+            Author guest = Author.of(lab.accounts.guest(), HOME);
+            CompletableFuture<Void> queued = new CompletableFuture<>();
+            var _ = lab.accounts.logins().run(queued::join);
+            CompletionStage<User> first = lab.changes.createUser(guest, "root", PASSWORD, ADMIN, List.of());
+            CompletionStage<User> second = lab.changes.createUser(guest, "eve", PASSWORD, ADMIN, List.of());
+            queued.complete(null);
+
+            await(first);
+            assertThat(errorOf(() -> await(second))).isEqualTo(ErrorCode.UNAUTHENTICATED);
+        }
+    }
+
+    private static NewKey keyOf(String user) {
+        return new NewKey("key", user, List.of(), List.of(), 0);
+    }
+}

@@ -1,0 +1,180 @@
+package io.synap.server.control.account;
+
+import static io.synap.server.control.account.AccountFixture.HOME;
+import static io.synap.server.control.account.AccountFixture.SECRET;
+import static io.synap.server.control.account.AccountFixture.TEST;
+import static io.synap.server.control.account.AccountFixture.TOKEN_SECONDS_MAX;
+import static io.synap.server.control.account.AccountFixture.await;
+import static io.synap.server.control.account.AccountFixture.errorOf;
+import static io.synap.server.control.account.AccountFixture.grant;
+import static io.synap.server.control.account.AccountFixture.mayWrite;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.control.account.AccountWriter.CreatedKey;
+import io.synap.server.control.account.AccountWriter.NewKey;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.PermissionGrant;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+
+/** Tokens that the server signs, and tokens as another program signs them. */
+final class JwtCodecTest {
+    private static final String GRANTS = "[{\"resource\":\"stream:room-${user}\",\"actions\":[\"read\",\"write\"]}]";
+
+    @Test
+    void aSessionHasTheRightsOfItsUserUntilThePasswordChanges() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            lab.user("ann", "writer");
+            String token = lab.accounts.newSession(lab.login("ann"), HOME, 60);
+            ClientIdentity ann = lab.accounts.bearer(token, HOME);
+            assertThat(ann.user()).isEqualTo("ann");
+            assertThat(mayWrite(ann)).isTrue();
+            await(lab.changes.setPassword(TEST, "ann", "another horse"));
+            assertThat(ann.isValid()).isFalse();
+            assertThat(errorOf(() -> lab.accounts.bearer(token, HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+        }
+    }
+
+    @Test
+    void aTokenOfAnApplicationHasNoMoreRightsThanTheKeyThatIssuedIt() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            CreatedKey key = await(lab.changes.createKey(
+                    TEST, new NewKey("chat", "", List.of(grant("stream:room-*", "read")), List.of(), 0)));
+            ClientIdentity backend = lab.accounts.bearer(key.secret(), HOME);
+            String token = lab.accounts.newToken(backend, HOME, "visitor 7", List.of(grant("*", "*")), 60);
+            ClientIdentity visitor = lab.accounts.bearer(token, HOME);
+            assertThat(visitor.user()).isEqualTo("visitor 7");
+            assertThat(AccountAuthenticator.accountOf(visitor)).isEmpty();
+            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.READ))
+                    .isTrue();
+            assertThat(visitor.rights().allowAll(PermissionDomain.STREAM, Permission.READ))
+                    .isFalse();
+            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.WRITE))
+                    .isFalse();
+            assertThat(mayWrite(visitor)).isFalse();
+            assertThat(errorOf(() -> lab.accounts.newToken(visitor, HOME, "eve", List.of(grant("*", "*")), 60)))
+                    .isEqualTo(ErrorCode.NO_PERMISSION);
+            await(lab.changes.removeKey(TEST, key.key().id()));
+            assertThat(visitor.isValid()).isFalse();
+        }
+    }
+
+    @Test
+    void aUserNeedsNoPermissionForItsOwnNameInAToken() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            PermissionGrant read = grant("stream", "read");
+            lab.user("anna", read);
+            ClientIdentity anna = lab.login("anna");
+            ClientIdentity own =
+                    lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "anna", List.of(read), 60), HOME);
+            ClientIdentity other =
+                    lab.accounts.bearer(lab.accounts.newToken(anna, HOME, "eve", List.of(read), 60), HOME);
+            assertThat(mayWriteAs(own, "anna")).isTrue();
+            assertThat(mayWriteAs(own, "eve")).isFalse();
+            assertThat(mayWriteAs(other, "eve")).isFalse();
+
+            await(lab.changes.removeUser(TEST, "anna"));
+            assertThat(mayWriteAs(own, "anna")).isFalse();
+            assertThat(mayWriteAs(other, "eve")).isFalse();
+        }
+    }
+
+    private static boolean mayWriteAs(ClientIdentity client, String name) {
+        return client.rightsAs(name).allowAny(PermissionDomain.STREAM, Permission.WRITE);
+    }
+
+    @Test
+    void anotherProgramSignsTokensWithTheSharedSecret() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            ClientIdentity visitor = lab.accounts.bearer(signed(lab, 0, 60, "root", GRANTS), HOME);
+            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.WRITE))
+                    .isTrue();
+            assertThat(visitor.rights().allowAny(PermissionDomain.KV, Permission.READ))
+                    .isFalse();
+            assertThat(AccountAuthenticator.accountOf(visitor))
+                    .as("the user of the application is not ours")
+                    .isEmpty();
+            lab.clock.advance(Duration.ofSeconds(60 + 30));
+            assertThat(visitor.isValid()).isFalse();
+        }
+    }
+
+    @Test
+    void theTimesOfATokenAreLimited() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            assertThat(lab.accounts
+                            .bearer(signed(lab, 20, 80, "ann", GRANTS), HOME)
+                            .isValid())
+                    .as("the clock of the other machine is ahead")
+                    .isTrue();
+            refuses(lab, signed(lab, 60, 120, "ann", GRANTS));
+            refuses(lab, signed(lab, -120, -40, "ann", GRANTS));
+            refuses(lab, signed(lab, 0, TOKEN_SECONDS_MAX + 1, "ann", GRANTS));
+            refuses(lab, signed(lab, 60, 0, "ann", GRANTS));
+        }
+    }
+
+    @Test
+    void malformedTokensAreRefused() {
+        try (AccountFixture lab = AccountFixture.withAdministrator()) {
+            String header = "{\"alg\":\"HS256\"}";
+            long now = lab.clock.millis() / 1000;
+            String content = "{\"sub\":\"ann\",\"iat\":%d,\"exp\":%d,\"grants\":%s}".formatted(now, now + 60, GRANTS);
+            assertThat(lab.accounts
+                            .bearer(signed(header, content, SECRET), HOME)
+                            .isValid())
+                    .isTrue();
+            refuses(lab, signed(header, content, "another secret of enough characters"));
+            refuses(lab, signed("{\"alg\":\"none\"}", content, SECRET));
+            refuses(lab, signed("{\"alg\":\"HS512\"}", content, SECRET));
+            refuses(lab, signed("{}", content, SECRET));
+            refuses(lab, base64("{\"alg\":\"none\"}") + "." + base64(content) + ".");
+            refuses(lab, signed(header, content.replace("exp", "ex"), SECRET));
+            refuses(lab, signed(header, content.replace("iat", "at"), SECRET));
+            refuses(lab, signed(header, content.replace("sub", "su"), SECRET));
+            refuses(lab, signed(header, content.replace("grants", "rights"), SECRET));
+            refuses(lab, signed(header, content.replace("\"exp\":", "\"exp\":\"soon\",\"x\":"), SECRET));
+            refuses(lab, signed(header, "[]", SECRET));
+            refuses(lab, "a.b.c");
+            refuses(lab, "..");
+        }
+    }
+
+    private static void refuses(AccountFixture lab, String token) {
+        assertThat(errorOf(() -> lab.accounts.bearer(token, HOME))).as(token).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
+    }
+
+    /** A token whose times are seconds from now. */
+    private static String signed(AccountFixture lab, long issued, long expires, String subject, String grants) {
+        long now = lab.clock.millis() / 1000;
+        return signed(
+                "{\"typ\":\"JWT\",\"alg\":\"HS256\"}",
+                "{\"iss\":\"shop\",\"sub\":\"%s\",\"iat\":%d,\"exp\":%d,\"grants\":%s}"
+                        .formatted(subject, now + issued, now + expires, grants),
+                SECRET);
+    }
+
+    private static String signed(String header, String content, String secret) {
+        String signed = base64(header) + "." + base64(content);
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
+            byte[] signature = mac.doFinal(signed.getBytes(StandardCharsets.UTF_8));
+            return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
+        } catch (java.security.GeneralSecurityException missing) {
+            throw new AssertionError(missing);
+        }
+    }
+
+    private static String base64(String text) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+    }
+}
