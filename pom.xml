@@ -719,7 +719,7 @@
         </property>
       </activation>
       <modules>
-        <module>tests/format</module>
+        <module>.ci/format</module>
       </modules>
       <properties>
         <excludedGroups>nightly</excludedGroups>

@@ -9,7 +9,7 @@ run_build() {
 }
 
 run_test() {
-    load test
+    load single-test
     test_one "$@"
 }
 
@@ -70,7 +70,7 @@ build() {
 run_maven() {
     note "building with Maven; the first time it downloads libraries and takes a minute or more …"
     # This build compiles no tests, and after it ./synap test cannot tell what has changed.
-    load test
+    load single-test
     delete_stale_classes
     maven -pl "$1" -am -Dmaven.test.skip -Dmaven.source.skip -Dmaven.javadoc.skip package 2>&1 | show_progress ||
         fail "the build failed; its errors are above."

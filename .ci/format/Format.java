@@ -73,7 +73,7 @@ final class Format {
                 String name = folder.getFileName().toString();
                 boolean skipped = SKIPPED_FOLDERS.contains(name)
                         || folder.equals(root.resolve("data"))
-                        || (name.startsWith(".") && !folder.equals(root));
+                        || (name.startsWith(".") && !name.equals(".ci") && !folder.equals(root));
                 return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
