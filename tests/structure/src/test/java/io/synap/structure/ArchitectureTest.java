@@ -39,7 +39,14 @@ final class ArchitectureTest {
     private static final List<String> TRANSPORTS = List.of("websocket", "sse", "mcp", "resp", "embedded");
 
     /** The server's top-level packages, from the lowest layer to the highest. Packages of one layer may import each other. */
-    private static final List<List<String>> SERVER_LAYERS = List.of(List.of("config", "core"), List.of("cluster"), List.of("control"), List.of("transport"), List.of("data"), List.of("lifecycle"), List.of("cli"));
+    private static final List<List<String>> SERVER_LAYERS = List.of(
+            List.of("config", "core"),
+            List.of("cluster"),
+            List.of("control"),
+            List.of("transport"),
+            List.of("data"),
+            List.of("lifecycle"),
+            List.of("cli"));
 
     /** It runs in the Vert.x of an application. */
     private static final DescribedPredicate<JavaClass> VERTX_MIDDLEWARE =
@@ -225,7 +232,8 @@ final class ArchitectureTest {
     void serverLayersImportOnlyLowerLayers() {
         List<String> higherLayers = new ArrayList<>();
         for (List<String> layer : SERVER_LAYERS.reversed()) {
-            List<String> packages = layer.stream().map(name -> packageOf("server." + name)).toList();
+            List<String> packages =
+                    layer.stream().map(name -> packageOf("server." + name)).toList();
             noClasses()
                     .that()
                     .resideInAnyPackage(packages.toArray(String[]::new))
@@ -259,7 +267,8 @@ final class ArchitectureTest {
                         .filter(name -> name.startsWith("io.synap.server."))
                         .map(name -> name.split("\\.", -1)[3])
                         .distinct())
-                .containsExactlyInAnyOrderElementsOf(SERVER_LAYERS.stream().flatMap(List::stream).toList());
+                .containsExactlyInAnyOrderElementsOf(
+                        SERVER_LAYERS.stream().flatMap(List::stream).toList());
     }
 
     @Test

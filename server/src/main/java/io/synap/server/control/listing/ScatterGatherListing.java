@@ -1,12 +1,12 @@
 package io.synap.server.control.listing;
 
-import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.dispatch.CommandCall;
 import io.synap.engine.Shard;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.value.JsonResultEncoder;

@@ -16,6 +16,7 @@ import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.protocol.rdb.RdbException;
 import io.synap.protocol.rdb.RdbValueElement;
+import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
@@ -58,7 +59,7 @@ public final class KeyDumpRestorer {
     private String obstacle = "";
     private boolean hasOpenPiece;
     private @Nullable StreamDumpRestorer room;
-    private long taken;
+    private final HeapReservation heap = new HeapReservation();
 
     public KeyDumpRestorer(ShardAccessor access, StorageEngine engine, StreamLimits limits, int valueBytesMax) {
         this.access = access;
@@ -78,12 +79,7 @@ public final class KeyDumpRestorer {
         int partBytesMax = Math.min(SMALL_BYTES, valueBytesMax);
         if (payload.length() > partBytesMax || !encode(payload, partBytesMax)) {
             clear();
-            RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-            long needed = Math.min(2L * valueBytesMax, memory.bytesMax());
-            if (!memory.takeMore(needed)) {
-                throw memory.exhausted();
-            }
-            taken = needed;
+            heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.OF_PROCESS.bytesMax()));
             if (!encode(payload, valueBytesMax)) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + obstacle);
             }
@@ -238,7 +234,6 @@ public final class KeyDumpRestorer {
         obstacle = "";
         hasOpenPiece = false;
         room = null;
-        RequestHeapBudget.OF_PROCESS.release(taken);
-        taken = 0;
+        heap.release();
     }
 }

@@ -18,6 +18,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.rdb.DumpPayloadWriter;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
+import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -48,7 +49,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
 
     private DumpPayloadWriter writer = new DumpPayloadWriter(false);
     private @Nullable CollectionCursor items;
-    private long taken;
+    private final HeapReservation heap = new HeapReservation();
 
     @Override
     public boolean step(RespCommandContext request) {
@@ -190,12 +191,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
                     "the payload of DUMP can have at most " + ((memory.bytesMax() / COPIES) >> 20)
                             + " MiB, a sixth of the heap");
         }
-        if (needed > taken) {
-            if (!memory.takeMore(needed - taken)) {
-                throw memory.exhausted();
-            }
-            taken = needed;
-        }
+        heap.resize(Math.max(needed, heap.bytes()));
     }
 
     @Override
@@ -203,7 +199,6 @@ public final class KeyDumpSerializer implements ResumableCommand {
         if (items != null) {
             items.close();
         }
-        RequestHeapBudget.OF_PROCESS.release(taken);
-        taken = 0;
+        heap.release();
     }
 }

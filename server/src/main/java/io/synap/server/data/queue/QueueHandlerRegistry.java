@@ -1,8 +1,8 @@
 package io.synap.server.data.queue;
 
+import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.completion.RedriveStartListener;

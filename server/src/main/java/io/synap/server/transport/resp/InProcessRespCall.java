@@ -6,6 +6,7 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.dispatch.RedisCommandBridge.UnexecutedCommandException;
 import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -37,7 +38,7 @@ final class InProcessRespCall implements RespCaller {
     private boolean awaitsLog;
     private boolean hasBegun;
     /** The memory of requests that it has taken for a reply that is being collected. */
-    private long taken;
+    private final HeapReservation heap = new HeapReservation();
 
     InProcessRespCall(
             InProcessRespExecutor commands,
@@ -257,16 +258,10 @@ final class InProcessRespCall implements RespCaller {
 
     @Override
     public void gathered(long bytes) {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
         if (bytes > commands.replyBytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        if (bytes < taken) {
-            memory.release(taken - bytes);
-        } else if (bytes > taken && !memory.takeMore(bytes - taken)) {
-            throw memory.exhausted();
-        }
-        taken = bytes;
+        heap.resize(bytes);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.limit.LimitHitCounter;
-import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.util.LinkedHashMap;
@@ -27,7 +27,7 @@ final class TrackingInvalidationQueue {
     /** By prefix; each prefix has one message. */
     private Map<Bytes, Set<Bytes>> broadcasts = new LinkedHashMap<>();
 
-    private long bytes;
+    private final HeapReservation heap = new HeapReservation();
     private boolean all;
     private long brokenRedirect;
     private volatile boolean pending;
@@ -42,12 +42,11 @@ final class TrackingInvalidationQueue {
         if (all) {
             return;
         }
-        if (bytes + size > BYTES_MAX || !RequestHeapBudget.OF_PROCESS.takeMore(size)) {
+        if (heap.bytes() + size > BYTES_MAX || !heap.tryResize(heap.bytes() + size)) {
             LimitHitCounter.TRACKED_KEYS.reached();
             addAll();
             return;
         }
-        bytes += size;
         (prefix == null ? singles : broadcasts.computeIfAbsent(prefix, _ -> new LinkedHashSet<>())).add(name);
         wake();
     }
@@ -156,9 +155,8 @@ final class TrackingInvalidationQueue {
     }
 
     private void clearNames() {
-        if (bytes > 0) {
-            RequestHeapBudget.OF_PROCESS.release(bytes);
-            bytes = 0;
+        if (heap.bytes() > 0) {
+            heap.release();
             singles = new LinkedHashSet<>();
             broadcasts = new LinkedHashMap<>();
         }

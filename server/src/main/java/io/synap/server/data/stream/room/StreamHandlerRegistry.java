@@ -2,9 +2,9 @@ package io.synap.server.data.stream.room;
 
 import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.control.listing.ScatterGatherListing;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.synap.server.core.limit.ConnectionBufferBudget;
-import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.limit.HeapReservation;
 import io.synap.server.core.node.DataNode;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ public final class ConnectionBufferAccounting {
     /** The part of it for an incomplete request. */
     private long arrivingBytes;
     /** The heap memory of an incomplete request. */
-    private long heapBytes;
+    private final HeapReservation heap = new HeapReservation();
     /** The part of it for a reply that is being collected. */
     private long gatheredBytes;
     /** The bytes that the client had read or sent at the last check, and since when they are the same. */
@@ -151,13 +151,9 @@ public final class ConnectionBufferAccounting {
      * @throws BufferLimitException if there is not enough
      */
     public void accountHeap(long now) {
-        if (now > heapBytes && !RequestHeapBudget.OF_PROCESS.takeMore(now - heapBytes)) {
+        if (!heap.tryResize(now)) {
             throw new BufferLimitException("the memory for requests; SYNAP_JAVA_OPTS=-Xmx");
         }
-        if (now < heapBytes) {
-            RequestHeapBudget.OF_PROCESS.release(heapBytes - now);
-        }
-        heapBytes = now;
     }
 
     /** Sets the size of a reply that is being collected; 0 when it is complete. */
