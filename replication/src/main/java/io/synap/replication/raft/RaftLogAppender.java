@@ -46,8 +46,7 @@ final class RaftLogAppender extends GrpcLogAppender {
     /** Ratis would cast the transport of the server, which is a proxy of {@link RaftTermGuard}. */
     @Override
     public GrpcServicesImpl getServerRpc() {
-        return (GrpcServicesImpl)
-                ((RaftTermGuard.GuardedTransport) getServer().getRaftServer().getServerRpc()).unguarded();
+        return RaftTransport.unguarded(getServer());
     }
 
     /** After a failed read, Ratis only starts another appender, which would fail at the same entry forever. */

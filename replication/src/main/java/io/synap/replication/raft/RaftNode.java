@@ -67,6 +67,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private final EarlyElection election;
     private final RaftTermGuard guard;
     private final FlushLatencySampler sampler = new FlushLatencySampler();
+    private final RaftPeerReconnector reconnector = new RaftPeerReconnector();
     private @Nullable ClusterJoiner joiner;
 
     private RaftNode(
@@ -179,6 +180,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         group.pool().open();
         sampler.start(monitor::division);
+        reconnector.start(monitor::division);
         election.yieldWhen(() -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
         election.start();
     }
@@ -485,6 +487,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         election.close();
         sampler.close();
+        reconnector.close();
         monitor.close();
         server.close();
         guard.onServerClosed();

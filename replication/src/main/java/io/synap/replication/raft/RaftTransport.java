@@ -3,6 +3,7 @@ package io.synap.replication.raft;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -16,6 +17,12 @@ import org.apache.ratis.server.leader.LogAppender;
 final class RaftTransport implements RpcType {
     /** The parameter that has the guard. */
     static final String GUARD = "synap.term-guard";
+
+    /** The transport of Ratis behind the guard. */
+    static GrpcServicesImpl unguarded(RaftServer.Division member) {
+        return (GrpcServicesImpl)
+                ((RaftTermGuard.GuardedTransport) member.getRaftServer().getServerRpc()).unguarded();
+    }
 
     @Override
     public String name() {

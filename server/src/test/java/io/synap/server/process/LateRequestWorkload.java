@@ -22,9 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LateRequestWorkload implements ClusterWorkload, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LateRequestWorkload.class);
-
-    /** Covers the longest partition, and the next TCP retransmission, with which the member hears its leader again. */
-    private static final Duration DEADLINE = Duration.ofMinutes(5);
+    private static final Duration DEADLINE = Duration.ofMinutes(3);
 
     private final ClusterProcesses members;
     private final String prefix;

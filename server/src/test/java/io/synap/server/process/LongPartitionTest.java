@@ -123,9 +123,15 @@ class LongPartitionTest {
                 checkThatMemberIsGivenUp(members, victim, name, list);
             }
             hosts.heal();
+            long healed = System.nanoTime();
             lateRequests.awaitReplies();
             members.awaitVoters();
             Eventually.untilAskingRarely(() -> members.isReady(victim));
+            LOG.info(
+                    "{}: n{} is ready {} after the partition",
+                    name,
+                    victim,
+                    Duration.ofNanos(System.nanoTime() - healed));
             Eventually.within(RETRANSMISSION_MAX, () -> !hosts.isRetransmitting());
 
             history.verify().forEach(each -> violations.add(name + ": " + each));

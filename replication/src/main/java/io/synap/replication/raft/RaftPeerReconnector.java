@@ -1,0 +1,118 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the gRPC channels to a member that is reachable again after a network partition. Thread-safe.
+ *
+ * <p>Ratis keeps its channels, so appends and vote requests would wait for the next TCP retransmission, which Linux delays by up to two
+ * minutes. Silence alone does not show a partition, because a member can be slow. So a silent member is probed with TCP connections, which
+ * its kernel accepts however slow the process is. The channels are replaced once, when a probe succeeds after several have failed.
+ */
+final class RaftPeerReconnector implements AutoCloseable {
+    static final int FAILED_PROBES_MIN = 3;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftPeerReconnector.class);
+    private static final long INTERVAL_MILLIS = 1_000;
+    private static final int CONNECT_MILLIS_MAX = 1_000;
+    private static final long SILENCE_MILLIS_MAX = 2_000;
+
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** The number of consecutive failed probes of each member. Confined to the thread that calls {@link #check}. */
+    private final Map<RaftPeerId, Integer> failedProbes = new HashMap<>();
+
+    /** @param division is empty until the member has a Raft log */
+    void start(Supplier<Optional<RaftServer.Division>> division) {
+        Thread.ofPlatform().daemon().name("synap-raft-reconnect").start(() -> {
+            try {
+                while (!closing.await(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    try {
+                        division.get().ifPresent(this::check);
+                    } catch (RuntimeException notRunning) {
+                        LOG.debug("Ratis does not report its role while it starts or stops", notRunning);
+                    }
+                }
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** Probes each member that is silent or has failed its last probe. It blocks for up to a second for each. */
+    void check(RaftServer.Division self) {
+        Collection<RaftPeer> peers = self.getRaftConf().getAllPeers();
+        failedProbes.keySet().retainAll(peers.stream().map(RaftPeer::getId).toList());
+        for (RaftPeer peer : peers) {
+            RaftPeerId id = peer.getId();
+            int failed = failedProbes.getOrDefault(id, 0);
+            if (id.equals(self.getId()) || (failed == 0 && !isSilent(self.getInfo(), id))) {
+                continue;
+            }
+            if (!probe(peer, self.getInfo().isLeader())) {
+                failedProbes.put(id, failed + 1);
+                continue;
+            }
+            failedProbes.remove(id);
+            if (failed >= FAILED_PROBES_MIN) {
+                reconnect(self, id);
+            }
+        }
+    }
+
+    /** A member without a leader sends vote requests to all others, so it treats them all as silent. */
+    static boolean isSilent(DivisionInfo self, RaftPeerId peer) {
+        if (!self.isLeader()) {
+            return self.getLeaderId() == null;
+        }
+        return self.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                .anyMatch(each -> each.getId().getId().equals(peer.toByteString())
+                        && each.getLastRpcElapsedTimeMs() > SILENCE_MILLIS_MAX);
+    }
+
+    private static boolean probe(RaftPeer peer, boolean isLeader) {
+        ClusterMember member = new ClusterMember(ClusterMember.name(peer.getId()), peer.getAddress());
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
+            return true;
+        } catch (ConnectException refused) {
+            // The network works. An appender retries by itself, but vote requests wait for gRPC's reconnect backoff.
+            return isLeader;
+        } catch (IOException unreachable) {
+            LOG.debug("{} is unreachable: {}", member, unreachable.toString());
+            return false;
+        }
+    }
+
+    private static void reconnect(RaftServer.Division self, RaftPeerId peer) {
+        LOG.info("{} is reachable again, so this member reconnects to it", ClusterMember.name(peer));
+        // With the interrupt status set, Ratis cancels the calls at once. It would wait three seconds for each channel.
+        Thread.currentThread().interrupt();
+        try {
+            RaftTransport.unguarded(self).getProxies().resetProxy(peer);
+        } finally {
+            var _ = Thread.interrupted();
+        }
+    }
+
+    @Override
+    public void close() {
+        closing.countDown();
+    }
+}
