@@ -1,7 +1,6 @@
 package io.synap.server.lifecycle;
 
 import io.synap.replication.log.ReplicatedLog;
-import io.synap.server.cluster.sharding.ClusterTopology;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -38,11 +37,10 @@ final class ClusterReadiness {
     @Nullable
     String problem() {
         ShardGroupTopology groups = node.groups();
+        boolean hasShards =
+                groups.servesAny() || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
         // A spare polls no other group, and forwards to its leader.
-        boolean hasShards = log == null
-                || groups.servesAny()
-                || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
-        boolean hadShards = shards.observe(hasShards);
+        boolean hadShards = shards.observe(hasShards || log == null);
         boolean hadLeader = leader.observe(!node.isBehindLeader() || leadership.otherLeader() != null);
         if (leadership.links().isReloading()) {
             return "loading";
@@ -60,8 +58,9 @@ final class ClusterReadiness {
         if (groups.recognition().isCopy() && !groups.servesAny()) {
             return groups.describeCopy();
         }
-        if (!hasShards && ClusterTopology.omitsOwnGroup(groups.list())) {
-            return "group " + groups.self() + " does not belong to the cluster; if it was removed, stop this node";
+        int unlisted = groups.unlistedGroup();
+        if (!hasShards && unlisted != 0) {
+            return "group " + unlisted + " does not belong to the cluster; if it was removed, stop this node";
         }
         return hadShards ? null : "group " + groups.self() + " serves no shard, and no other group answers it";
     }

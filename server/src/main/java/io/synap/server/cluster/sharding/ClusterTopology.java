@@ -30,7 +30,7 @@ public record ClusterTopology(
     }
 
     /** Whether a record lacks the group that keeps it, because that group was removed or is still being added. */
-    public static boolean omitsOwnGroup(String record) {
+    static boolean omitsOwnGroup(String record) {
         ClusterTopology topology = of(record);
         return !record.isEmpty() && !topology.members.containsKey(topology.self);
     }

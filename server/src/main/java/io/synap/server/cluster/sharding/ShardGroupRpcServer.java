@@ -141,7 +141,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** For a spare. It only sends RPCs, so it is never started. */
     public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient group, OperationLog log) {
-        return new ShardGroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
+        ShardGroupRpcServer server =
+                new ShardGroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
+        server.watchTopology(server::readUnlistedGroup);
+        return server;
     }
 
     /** Sets the requirements for a joining group. */
@@ -150,12 +153,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     }
 
     public void start() {
+        watchTopology(this::readTopology);
+    }
+
+    private void watchTopology(Runnable reader) {
         node.records().onChange(name -> {
             if (name.equals(ClusterTopology.RECORD)) {
-                readTopology();
+                reader.run();
             }
         });
-        readTopology();
+        reader.run();
     }
 
     /** Called after the start of the Raft node, which fails the node if its data directory was copied from another member. */
@@ -174,7 +181,17 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         String text = storedTopology(node);
         ClusterTopology list = ClusterTopology.of(text);
         node.groups().setGroups(list.self(), list.others(), text);
+        readUnlistedGroup();
         changed.release();
+    }
+
+    private synchronized void readUnlistedGroup() {
+        String text = storedTopology(node);
+        node.groups()
+                .setUnlistedGroup(
+                        ClusterTopology.omitsOwnGroup(text)
+                                ? ClusterTopology.of(text).self()
+                                : 0);
     }
 
     private static String storedTopology(DataNode node) {

@@ -66,6 +66,7 @@ public final class ShardGroupTopology {
     private volatile int self = FIRST;
     private volatile List<Integer> others = List.of();
     private volatile boolean isLeaderFenced;
+    private volatile int unlistedGroup;
 
     private volatile ScatterGather scatterGather = ScatterGather.NONE;
     private volatile IntConsumer suspectListener = _ -> {};
@@ -112,6 +113,16 @@ public final class ShardGroupTopology {
         reportedLevels.keySet().retainAll(further);
         recognition.retain(further);
         changeListeners.forEach(Runnable::run);
+    }
+
+    /** The number of this node's group if the topology omits it, because it was removed or is still being added; otherwise 0. */
+    public int unlistedGroup() {
+        return unlistedGroup;
+    }
+
+    /** A spare sets this too, although it never calls {@link #setGroups}. */
+    public void setUnlistedGroup(int group) {
+        unlistedGroup = group;
     }
 
     /** The feature level of a group, the own one included, as it last reported it. */

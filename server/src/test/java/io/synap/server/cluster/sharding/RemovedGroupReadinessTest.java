@@ -33,15 +33,21 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void spareOfAGroupWithoutShardsIsReady(@TempDir Path folder) throws IOException {
+    void spareOfAGroupWithoutShardsIsReadyUntilTheGroupIsRemoved(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             groups.startFirst(2);
             groups.add(2);
             // At its first start the spare is empty, and has all shards until its full sync.
-            for (int start = 0; start < 2; start++) {
-                try (var _ = startSecondMember(groups, folder, 3, true)) {
-                    awaitReadiness(groups, 3, "200.*");
-                }
+            try (var _ = startSecondMember(groups, folder, 3, true)) {
+                awaitReadiness(groups, 3, "200.*");
+            }
+            try (var _ = startSecondMember(groups, folder, 3, true)) {
+                awaitReadiness(groups, 3, "200.*");
+
+                assertThat(groups.post(1, "/cluster/remove-group", "{\"group\":2}"))
+                        .startsWith("200");
+
+                awaitReadiness(groups, 3, "503.*group 2 does not belong to the cluster.*");
             }
         }
     }
