@@ -119,8 +119,7 @@ final class RaftLogSegment {
         }
         long last = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
         for (Path each : open) {
-            long first = firstIndexOf(each);
-            long next = first + new RaftLogSegment(each).repair(applied - first);
+            long next = new RaftLogSegment(each).repair(applied);
             last = Math.max(last, next - 1);
             if (next <= applied) {
                 LOG.info("{} is not needed any more, because a full sync has replaced its entries", each);
@@ -154,16 +153,8 @@ final class RaftLogSegment {
             return null;
         }
         RaftLogSegment file = new RaftLogSegment(files.getFirst());
-        int start = HEADER_BYTES;
-        Entry entry = file.entry(start);
-        for (long at = firstIndexOf(file.path); at <= index && entry.isIntact(); at++) {
-            if (at == index) {
-                return file.parse(start, entry);
-            }
-            start = entry.end();
-            entry = file.entry(start);
-        }
-        return null;
+        Scan scan = file.scan(index - 1, null);
+        return scan.next() == index && scan.following().isIntact() ? file.parse(scan.end(), scan.following()) : null;
     }
 
     /**
@@ -179,12 +170,9 @@ final class RaftLogSegment {
             throw new CorruptDataException(path, 0, "the header of the Raft segment is damaged");
         }
         long last = lastIndexMax(path);
-        long next = firstIndexOf(path);
-        int end = HEADER_BYTES;
-        for (Entry entry = file.entry(end); entry.isIntact() && next <= last; entry = file.entry(end)) {
-            next++;
-            end = entry.end();
-        }
+        Scan scan = file.scan(last, null);
+        long next = scan.next();
+        int end = scan.end();
         boolean isOpen = last == Long.MAX_VALUE;
         if (!isOpen && next <= last) {
             throw new CorruptDataException(path, end, "entry " + next + " of the Raft log is missing or damaged");
@@ -205,13 +193,9 @@ final class RaftLogSegment {
         }
         RaftLogSegment file = new RaftLogSegment(path);
         long first = firstIndexOf(path);
-        long last = first - 1;
-        int end = HEADER_BYTES;
-        for (Entry entry = file.entry(end); entry.isIntact(); entry = file.entry(end)) {
-            last++;
-            end = entry.end();
-        }
-        return end == file.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
+        Scan scan = file.scan(Long.MAX_VALUE, null);
+        long last = scan.next() - 1;
+        return scan.end() == file.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
                 ? path.resolveSibling("log_" + first + "-" + last)
                 : null;
     }
@@ -260,15 +244,9 @@ final class RaftLogSegment {
      */
     static void read(Path path, Visitor visitor) throws IOException {
         RaftLogSegment file = new RaftLogSegment(path);
-        int start = HEADER_BYTES;
-        Entry entry = file.entry(start);
-        while (entry.isIntact()) {
-            visitor.accept(file.parse(start, entry));
-            start = entry.end();
-            entry = file.entry(start);
-        }
-        if (!file.isZero(start, file.bytes.length)) {
-            file.ensureTorn(start, entry, true);
+        Scan scan = file.scan(Long.MAX_VALUE, visitor);
+        if (!file.isZero(scan.end(), file.bytes.length)) {
+            file.ensureTorn(scan.end(), scan.following(), true);
         }
     }
 
@@ -295,27 +273,40 @@ final class RaftLogSegment {
     }
 
     /**
-     * Returns how many entries are left.
+     * Returns the index after the last entry that is left.
      *
-     * @param applied the position of the last entry that the data directory contains
+     * @param applied the last entry that the data directory contains
      */
-    private int repair(long applied) throws IOException {
-        int entries = 0;
+    private long repair(long applied) throws IOException {
+        Scan scan = scan(Long.MAX_VALUE, null);
+        int end = scan.end();
+        if (isZero(end, bytes.length)) {
+            rewrite(end, bytes.length);
+            return scan.next();
+        }
+        ensureTorn(end, scan.following(), scan.next() <= applied);
+        LOG.warn("{}: removed an incomplete entry at {}", path, end);
+        rewrite(end, end);
+        return scan.next();
+    }
+
+    /** The position at which a scan has stopped: the next index, its offset in the file, and the entry there. */
+    private record Scan(long next, int end, Entry following) {}
+
+    /** Reads the intact entries up to an index. They are parsed only for a visitor. */
+    private Scan scan(long lastMax, @Nullable Visitor visitor) throws IOException {
+        long next = firstIndexOf(path);
         int end = HEADER_BYTES;
         Entry entry = entry(end);
-        while (entry.isIntact()) {
-            entries++;
+        while (entry.isIntact() && next <= lastMax) {
+            if (visitor != null) {
+                visitor.accept(parse(end, entry));
+            }
+            next++;
             end = entry.end();
             entry = entry(end);
         }
-        if (isZero(end, bytes.length)) {
-            rewrite(end, bytes.length);
-            return entries;
-        }
-        ensureTorn(end, entry, entries <= applied);
-        LOG.warn("{}: removed an incomplete entry at {}", path, end);
-        rewrite(end, end);
-        return entries;
+        return new Scan(next, end, entry);
     }
 
     /** @param mustBeLast whether an intact entry after it counts as damage */
