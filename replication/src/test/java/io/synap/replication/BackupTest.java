@@ -68,7 +68,8 @@ final class BackupTest {
         Path online = Path.of("/online");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[5]);
-            assertThat(BackupCreator.create(node.persistence(), files, online, () -> true)
+            assertThat(BackupCreator.create(
+                                    node.persistence(), files, online, BackupCreator.HISTORY_FILE_TIMEOUT, () -> true)
                             .describe())
                     .endsWith("intact; only applied writes");
         }

@@ -40,29 +40,22 @@ public final class BackupCreator {
     /** @param runs what the copied snapshot and log can refer to */
     private record Copied(StorageManifest manifest, Set<RunId> runs) {}
 
-    private static final Duration HISTORY_FILE_TIMEOUT = Duration.ofMinutes(1);
+    /** The default timeout for the copy of one history file. */
+    public static final Duration HISTORY_FILE_TIMEOUT = Duration.ofMinutes(1);
 
     private BackupCreator() {}
 
     /** Backs up a running server. It takes a new snapshot first, and waits for it. */
     public static BackupReport create(NodePersistence persistence, FileStore files, Path target) throws IOException {
-        return create(persistence, files, target, HISTORY_FILE_TIMEOUT);
+        return create(persistence, files, target, HISTORY_FILE_TIMEOUT, () -> false);
     }
 
-    /** As above, with the time that the copy of one history file can take. */
-    public static BackupReport create(NodePersistence persistence, FileStore files, Path target, Duration fileTimeout)
-            throws IOException {
-        return create(persistence, files, target, fileTimeout, () -> false);
-    }
-
-    /** Backs up a running server that can be a member. Without a leader, it does not learn which of its last entries are committed. */
+    /**
+     * Backs up a running server that can be a member. Without a leader, it does not learn which of its last entries are committed.
+     *
+     * @param fileTimeout the time that the copy of one history file can take
+     */
     public static BackupReport create(
-            NodePersistence persistence, FileStore files, Path target, BooleanSupplier isLeaderless)
-            throws IOException {
-        return create(persistence, files, target, HISTORY_FILE_TIMEOUT, isLeaderless);
-    }
-
-    private static BackupReport create(
             NodePersistence persistence,
             FileStore files,
             Path target,

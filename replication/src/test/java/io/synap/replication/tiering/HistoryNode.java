@@ -216,7 +216,7 @@ final class HistoryNode implements AutoCloseable {
 
     BackupReport backup(Path target, Duration fileTimeout) throws IOException {
         FutureTask<BackupReport> backup =
-                new FutureTask<>(() -> BackupCreator.create(persistence, files, target, fileTimeout));
+                new FutureTask<>(() -> BackupCreator.create(persistence, files, target, fileTimeout, () -> false));
         Thread.ofPlatform().start(backup);
         return await(backup);
     }

@@ -130,7 +130,8 @@ final class AdminOperations {
         ensureAbsent(target);
         BackupReport report;
         try {
-            report = BackupCreator.create(persistence, new DiskFileStore(), target, this::isLeaderless);
+            report = BackupCreator.create(
+                    persistence, new DiskFileStore(), target, BackupCreator.HISTORY_FILE_TIMEOUT, this::isLeaderless);
         } catch (IOException failed) {
             // A concurrent request may have completed a backup with the same name.
             ensureAbsent(target);
