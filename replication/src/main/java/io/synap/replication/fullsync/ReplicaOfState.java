@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public record ReplicaOfState(String primary, String configured, boolean replaces, ShardSequenceVector completeAt) {
     public static final String NAME = "REPLICA";
 
+    /** A marker file that shows the loss of {@link #NAME} on a standalone replica. */
+    private static final String MARKER = "FOLLOWING";
+
     private static final String HEADER = "synap-replica 1";
     private static final String NONE = "-";
 
@@ -39,6 +42,26 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     public static boolean hasFollowed(FileStore files, Path directory) throws IOException {
         ReplicaOfState stored = stored(files, directory);
         return stored != null && !stored.isPrimary();
+    }
+
+    /** Fails if a standalone replica has lost its state, and would start as a second primary. */
+    public static void ensureNotLost(FileStore files, Path directory) throws IOException {
+        if (files.exists(directory.resolve(MARKER)) && stored(files, directory) == null) {
+            throw new IOException(
+                    directory.resolve(NAME) + " is missing, and this server was a replica at its last start. Nothing"
+                            + " was changed. Set replication.follow to the address of its primary. To"
+                            + " make it a primary, run './synap replica promote' after that start.");
+        }
+    }
+
+    /** Records the role for {@link #ensureNotLost}. A replica must have stored this state before. */
+    public void updateMarker(FileStore files, Path directory) throws IOException {
+        boolean isMarked = files.exists(directory.resolve(MARKER));
+        if (isPrimary() && isMarked) {
+            files.delete(directory.resolve(MARKER));
+        } else if (!isPrimary() && !isMarked) {
+            ChecksummedTextFile.write(files, directory, MARKER, "");
+        }
     }
 
     private static @Nullable ReplicaOfState stored(FileStore files, Path directory) throws IOException {

@@ -1,8 +1,12 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.HashSlots;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.snapshot.StorageManifest;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -10,15 +14,26 @@ import java.util.stream.IntStream;
  * with {@link #respond}.
  */
 final class ReplicaHandshake {
+    /**
+     * The data that the replica reports.
+     *
+     * @param times the time of the last operation of each shard
+     */
+    record Position(StorageManifest manifest, ShardSequenceVector sequences, IntToLongFunction times) {}
+
     static final int NONCE_BYTES = 32;
 
-    private final ReplicationStorage source;
+    private final Supplier<Position> position;
     private final ReplicaOptions options;
     private byte[] challenge = new byte[0];
     private byte[] nonce = new byte[0];
 
     ReplicaHandshake(ReplicationStorage source, ReplicaOptions options) {
-        this.source = source;
+        this(() -> new Position(source.manifest().manifest(), source.sequences(), source.machine()::time), options);
+    }
+
+    ReplicaHandshake(Supplier<Position> position, ReplicaOptions options) {
+        this.position = position;
         this.options = options;
     }
 
@@ -39,15 +54,14 @@ final class ReplicaHandshake {
         challenge = from.nonce();
         nonce = new byte[NONCE_BYTES];
         options.random().nextBytes(nonce);
+        Position own = position.get();
         return new ReplicationMessage.Hello(
                 nonce,
                 options.secret().proof("replica", challenge, nonce),
                 options.name(),
-                source.manifest().manifest().withSnapshots(List.of()),
-                source.sequences(),
-                IntStream.range(0, HashSlots.SHARDS)
-                        .mapToLong(source.machine()::time)
-                        .toArray(),
+                own.manifest().withSnapshots(List.of()),
+                own.sequences(),
+                IntStream.range(0, HashSlots.SHARDS).mapToLong(own.times()).toArray(),
                 replaces,
                 options.clientPorts(),
                 asks,

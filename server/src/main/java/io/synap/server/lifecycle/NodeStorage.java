@@ -119,7 +119,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                     persistence == null ? null : replicatedLog(config, following, persistence, engine);
             DataNode node = node(config, engine, persistence, replicatedLog, clock, random);
             if (persistence != null) {
-                settle(persistence, following, engine);
+                settle(config, persistence, following, engine);
             }
             if (config.cluster().enabled()) {
                 LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
@@ -182,6 +182,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             throw new IOException(kept.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
                     + " './synap backup' and './synap restore' for a server of its own");
+        }
+        if (!config.cluster().enabled() && config.replication().follow().isEmpty()) {
+            ReplicaOfState.ensureNotLost(new DiskFileStore(), kept.dir());
         }
         DirectMemory.of(config).ensureLogFits();
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, new DiskFileStore(), kept.dir());
@@ -253,7 +256,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     /** Stores whom the folder follows. One that no longer follows a server gets a history of its own. */
-    private static void settle(NodePersistence persistence, ReplicaOfState following, StorageEngine engine)
+    private static void settle(
+            SynapConfig config, NodePersistence persistence, ReplicaOfState following, StorageEngine engine)
             throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
@@ -272,6 +276,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         }
         if (followed || !following.isPrimary()) {
             following.write(files, folder);
+        }
+        if (!config.cluster().enabled()) {
+            following.updateMarker(files, folder);
         }
         if (complete) {
             FullSyncReceiver.deleteReplaced(files, folder);

@@ -1,8 +1,12 @@
 package io.synap.server.lifecycle;
 
 import io.synap.protocol.text.FilePaths;
+import io.synap.replication.UnusableDataDirectoryException;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
+import io.synap.server.cluster.replica.ReplicaDataQuarantine;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
@@ -11,7 +15,10 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.control.account.SecretFile;
 import io.synap.server.core.tls.PeerTls;
+import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -45,6 +52,30 @@ final class ReplicationWiring {
                 tls,
                 ports,
                 restart));
+    }
+
+    /** Returns whether a standalone replica whose start has failed can start again, see {@link ReplicaDataQuarantine#repair}. */
+    static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
+        if (config.cluster().enabled()
+                || !(failure instanceof UnusableDataDirectoryException refused && refused.isDamage())) {
+            return false;
+        }
+        DiskFileStore files = new DiskFileStore();
+        Path directory = config.persistence().dir();
+        ReplicaOfState following = ReplicaOfState.at(
+                files, directory, config.replication().follow().orElse(""));
+        if (following.isPrimary() || !ReplicaOfState.hasFollowed(files, directory)) {
+            return false;
+        }
+        TlsWiring tls = TlsWiring.load(config.tls());
+        Vertx vertx = EventLoopFactory.startForReplicas(config.server());
+        try {
+            return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), clock)
+                    .repair(directory, following, failure);
+        } finally {
+            tls.close();
+            var _ = vertx.close();
+        }
     }
 
     /** Whether the configuration has a secret. */

@@ -156,13 +156,14 @@ public final class SynapServer {
         return startOrRepair(loaded, ClusterStrategy.DEFAULT);
     }
 
-    /** The other members of a cluster replace what is damaged here. */
+    /** The other members of a cluster, or the primary of a replica, replace what is damaged here. */
     static SynapServer startOrRepair(LoadedConfig loaded, ClusterStrategy strategy) throws IOException {
         Clock clock = Clock.systemUTC();
         try {
             return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
         } catch (IOException | CompletionException failed) {
-            if (!ClusterWiring.repair(loaded.config(), failed, clock)) {
+            if (!ClusterWiring.repair(loaded.config(), failed, clock)
+                    && !ReplicationWiring.repair(loaded.config(), failed, clock)) {
                 throw failed;
             }
         }

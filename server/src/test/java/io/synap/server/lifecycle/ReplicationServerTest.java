@@ -12,7 +12,11 @@ import io.lettuce.core.masterreplica.MasterReplica;
 import io.lettuce.core.masterreplica.StatefulRedisMasterReplicaConnection;
 import io.synap.client.SynapClient;
 import io.synap.client.kv.BlockingKv;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.snapshot.ManifestFile;
 import io.synap.server.Eventually;
+import io.synap.server.cluster.replica.PeerAddress;
+import io.synap.server.config.LoadedConfig;
 import io.synap.server.process.RespClient;
 import io.synap.server.process.RespClient.ErrorReply;
 import java.io.IOException;
@@ -107,6 +111,56 @@ class ReplicationServerTest {
         followWithRedis();
 
         assertThat(two.redis("MGET", "a", "mistake")).isEqualTo(Arrays.asList("1", null));
+    }
+
+    @Test
+    void replicaThatHasLostItsStateFileDoesNotStartAsPrimary() throws IOException {
+        followWithRedis();
+        two.close();
+        Files.delete(folder.resolve("two/REPLICA"));
+
+        assertThat(catchThrowable(this::startSecond))
+                .hasMessageContainingAll("REPLICA is missing", "replication.follow");
+
+        String follow = "replication.follow=" + one.address();
+        one.close();
+        startSecond(follow);
+        assertThat(two.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+        assertThat(two.redis("INCR", "a")).isEqualTo(2L);
+    }
+
+    @Test
+    void damagedReplicaSyncsAgainOnlyFromAPrimaryThatHasItsHistory() throws IOException {
+        assertThat(one.redis("SAVE")).isEqualTo("OK");
+        followWithRedis();
+        assertThat(two.redis("SAVE")).isEqualTo("OK");
+        String port = "replication.port=" + PeerAddress.parse(one.address()).port();
+        two.close();
+        one.close();
+        Path data = folder.resolve("two");
+        Path snapshot = ManifestFile.read(new DiskFileStore(), data)
+                .snapshots()
+                .getFirst()
+                .path(data);
+        Files.writeString(snapshot, "damaged");
+
+        assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
+        try (var _ = new InProcessServerFixture(folder.resolve("empty"), port)) {
+            assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
+        }
+        assertThat(snapshot).hasContent("damaged");
+
+        one = new InProcessServerFixture(folder.resolve("one"), port);
+        startSecond();
+        two.awaitCopyOf(one);
+        assertThat(two.redis("GET", "a")).isEqualTo("1");
+        assertThat(data).isDirectoryRecursivelyContaining("glob:**/damaged-*/" + snapshot.getFileName());
+    }
+
+    /** Starts the second server as the program does, which includes the repair of damage. */
+    private void startSecond(String... settings) throws IOException {
+        two = new InProcessServerFixture(
+                config -> SynapServer.start(LoadedConfig.of(config)), folder.resolve("two"), settings);
     }
 
     @Test
