@@ -10,6 +10,7 @@ import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -38,8 +39,6 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
     /** Whether every server has one. */
     public static final boolean EVERYWHERE = "late".equals(System.getProperty("synap.majority"));
 
-    public static final long SEED = Long.getLong("synap.seed", System.nanoTime());
-
     private static final Logger LOG = LoggerFactory.getLogger(DelayedQuorum.class);
     private static final AtomicLong TERMS = new AtomicLong();
     private static final int UNDER_WAY_MAX = 100;
@@ -50,15 +49,9 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
     private static final WalOptions LOG_OPTIONS =
             new WalOptions(FsyncPolicy.OS, 4 << 20, 64 << 10, 16, 64L << 20, 64L << 20, 1_000);
 
-    static {
-        if (EVERYWHERE) {
-            LOG.info("every server has a late majority: -Dsynap.seed={}", SEED);
-        }
-    }
-
     private final ReplicatedLog log;
     private final long term = TERMS.incrementAndGet();
-    private final Random random = new Random(SEED + term);
+    private final Random random = new Random(TestSeed.get() + term);
     private final Consumer<String> agreed;
     private final int entriesMax;
     private final BlockingQueue<byte[]> proposed = new LinkedBlockingQueue<>(UNDER_WAY_MAX);

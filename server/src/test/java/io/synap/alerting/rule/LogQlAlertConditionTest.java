@@ -6,7 +6,6 @@ import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,8 @@ class LogQlAlertConditionTest {
                 AlertRuleType.QUERY, "", "unknown", Map.of(), List.of(), 0, threshold, "", query, "gt", 0, "", 0);
         AlertNotificationPolicy origin =
                 new AlertNotificationPolicy(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
-        return TestServer.logs(server.server())
+        return server
+                .extensions()
                 .runtime()
                 .get(AlertService.class)
                 .condition(new AlertRule(origin, trigger, 0, true, 0, 0, 0, 0))

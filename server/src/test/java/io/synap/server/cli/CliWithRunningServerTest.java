@@ -7,9 +7,8 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,14 +30,14 @@ final class CliWithRunningServerTest {
     @TempDir
     private static Path folder;
 
-    private static SynapServer server;
+    private static TestServer server;
     private static List<String> ports = List.of();
 
     @BeforeAll
     static void start() throws IOException {
         server = TestServer.start(config("served", "http.port=0", "resp.port=0"));
         ports = Pattern.compile(":(\\d+) ")
-                .matcher(server.describe())
+                .matcher(server.instance().describe())
                 .results()
                 .map(each -> each.group(1))
                 .toList();
@@ -108,7 +107,7 @@ final class CliWithRunningServerTest {
 
     @Test
     void aBackupOfAFolderIsNeverThatOfAnotherServer() throws IOException {
-        SynapServer other = TestServer.start(config("other", "http.port=0", "resp.port=0"));
+        TestServer other = TestServer.start(config("other", "http.port=0", "resp.port=0"));
         try (Closeable _ = other::close) {
             assertThat(backup("of-running", "other", ports.get(0))).contains("served, not " + folder.resolve("other"));
             assertThat(folder.resolve("of-running")).doesNotExist();
@@ -125,7 +124,7 @@ final class CliWithRunningServerTest {
     void theRedisPortIsThatOfTheNamedServer() throws IOException {
         int port = TestPorts.free();
         int respPort = TestPorts.free();
-        SynapServer other = TestServer.start(
+        TestServer other = TestServer.start(
                 config("named", "http.port=" + port, "resp.port=" + respPort, "resp.connections_max=77"));
         try (Closeable _ = other::close) {
             assertThat(new CommandLineDriver(port).printed("config get maxclients", ""))
@@ -157,10 +156,10 @@ final class CliWithRunningServerTest {
         String key = "the key of the administrator";
         Path own = Files.writeString(folder.resolve("bom.key"), "\ufeff" + key + " \r\n\r\n");
         Path typed = Files.writeString(folder.resolve("utf-16.key"), key + "\r\n", StandardCharsets.UTF_16);
-        SynapServer closed =
+        TestServer closed =
                 TestServer.start(config("windows", "http.port=0", "resp.port=0", "auth.admin_key_file=" + own));
         try (Closeable _ = closed::close) {
-            CommandLineDriver synap = new CommandLineDriver(TestServer.httpPort(closed));
+            CommandLineDriver synap = new CommandLineDriver(closed.httpPort());
 
             assertThat(synap.printed("kv set a 1 --key-file " + typed, "")).isEqualTo("OK, version 1\n");
             assertThat(synap.printed("metrics", "")).startsWith("error: UNAUTHENTICATED");
@@ -169,7 +168,7 @@ final class CliWithRunningServerTest {
             assertThat(synap.printed("user add ann --key-file " + typed, "\ufeffher password\r\n"))
                     .contains("created");
             try (SynapClient ann = SynapClient.connect(
-                    new ClientOptions().endpoint(TestServer.httpAddress(closed)).user("ann", "her password"))) {
+                    new ClientOptions().endpoint(closed.httpAddress()).user("ann", "her password"))) {
                 assertThatThrownBy(() -> ann.kv().blocking().get("a")).hasMessageContaining("NO_PERMISSION");
             }
         }
@@ -195,10 +194,10 @@ final class CliWithRunningServerTest {
     @Test
     void aBackupOfAServerWithAccountsTellsHowToLogIn() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), "the key of the administrator");
-        SynapServer closed =
+        TestServer closed =
                 TestServer.start(config("closed", "http.port=0", "resp.port=0", "auth.admin_key_file=" + key));
         try (Closeable _ = closed::close) {
-            String address = TestServer.httpAddress(closed);
+            String address = closed.httpAddress();
             AtomicReference<String> message = new AtomicReference<>();
             new CommandLine(new RootCliCommand())
                     .setExecutionExceptionHandler((failure, line, parsed) -> {

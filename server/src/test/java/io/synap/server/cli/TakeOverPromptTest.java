@@ -2,17 +2,16 @@ package io.synap.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import org.junit.jupiter.api.Test;
 
 /** {@code cluster take-over} gives up data. A single server refuses it, which shows that the request was sent. */
 final class TakeOverPromptTest {
     @Test
     void aTerminalIsAskedAndAScriptIsNot() throws Exception {
-        SynapServer server = TestServer.start("persistence.enabled=false");
+        TestServer server = TestServer.start("persistence.enabled=false");
         try {
-            CommandLineDriver cli = new CommandLineDriver(TestServer.httpPort(server));
+            CommandLineDriver cli = new CommandLineDriver(server.httpPort());
             String refusal = cli.printed("cluster take-over 1 --yes", "");
             assertThat(refusal).startsWith("error: ");
             assertThat(cli.printed("cluster take-over 1", "")).isEqualTo(refusal);

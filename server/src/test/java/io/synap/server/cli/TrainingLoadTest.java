@@ -3,16 +3,15 @@ package io.synap.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import org.junit.jupiter.api.Test;
 
 final class TrainingLoadTest {
     @Test
     void theServerAcceptsEveryRequestOfTheTraining() throws Exception {
-        SynapServer server = TestServer.start("persistence.enabled=false");
+        TestServer server = TestServer.start("persistence.enabled=false");
         try {
-            assertThat(TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 10))
+            assertThat(TrainingLoadMain.run(server.httpPort(), server.respPort(), 10))
                     .isEqualTo(10 * 20);
         } finally {
             server.close();
@@ -21,10 +20,10 @@ final class TrainingLoadTest {
 
     @Test
     void aRefusedRequestEndsTheTraining() throws Exception {
-        SynapServer server = TestServer.start("persistence.enabled=false", "http.connections_max=1");
+        TestServer server = TestServer.start("persistence.enabled=false", "http.connections_max=1");
         try {
             assertThatIOException()
-                    .isThrownBy(() -> TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 4))
+                    .isThrownBy(() -> TrainingLoadMain.run(server.httpPort(), server.respPort(), 4))
                     .withMessageStartingWith("the server answered HTTP/1.1 503");
         } finally {
             server.close();

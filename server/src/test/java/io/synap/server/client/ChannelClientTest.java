@@ -19,7 +19,7 @@ import io.synap.client.pubsub.BlockingPubSub;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -44,13 +44,13 @@ final class ChannelClientTest {
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
     private static BlockingPubSub<String> pubsub;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"), "presence.grace_millis=10");
+        server = TestServer.restarting(folder.resolve("data"), "presence.grace_millis=10");
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         pubsub = client.pubsub().blocking();
     }

@@ -17,8 +17,7 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.transport.Caller;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +44,7 @@ final class ClientCancelTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final int RACES = 300;
 
-    private static SynapServer server;
+    private static TestServer server;
 
     /** A reply waits for the disk, so a cancel often finds its call executed but not answered. */
     @BeforeAll
@@ -55,7 +54,7 @@ final class ClientCancelTest {
 
     @AfterAll
     static void stop() {
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
     }
 
     private static SynapClient client(String transport) {
@@ -66,7 +65,7 @@ final class ClientCancelTest {
         options.deadline(Duration.ofMinutes(1));
         return transport.equals("embedded")
                 ? SynapClient.over(server.transport(), options)
-                : SynapClient.connect(options.endpoint("127.0.0.1:" + TestServer.httpPort(server)));
+                : SynapClient.connect(options.endpoint("127.0.0.1:" + server.httpPort()));
     }
 
     @ParameterizedTest

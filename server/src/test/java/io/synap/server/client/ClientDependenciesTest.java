@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.SynapClient;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -37,7 +37,7 @@ final class ClientDependenciesTest {
     @Test
     void itRunsWithoutTheLibrariesThatAreOptional() throws Exception {
         URL[] classes = {whereIs(SynapClient.class), whereIs(ErrorCode.class)};
-        try (InProcessServerFixture server = new InProcessServerFixture(folder.resolve("data"));
+        try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 URLClassLoader alone = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader())) {
             Class<?> type = alone.loadClass(SynapClient.class.getName());
             String[] endpoints = {"127.0.0.1:" + server.httpPort()};

@@ -25,7 +25,7 @@ import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.TimingRetries;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,13 +57,13 @@ final class GroupClientTest {
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"));
+        server = TestServer.restarting(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }

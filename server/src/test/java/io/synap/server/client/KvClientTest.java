@@ -20,7 +20,7 @@ import io.synap.client.kv.SetResult;
 import io.synap.client.kv.Versioned;
 import io.synap.client.transport.Caller;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -49,14 +49,14 @@ final class KvClientTest {
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"));
+        server = TestServer.restarting(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 

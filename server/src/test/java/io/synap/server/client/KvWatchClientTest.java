@@ -8,7 +8,7 @@ import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.KeyEvent;
 import io.synap.client.kv.KeyWatch;
 import io.synap.client.kv.ScanQuery;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,14 +31,14 @@ final class KvWatchClientTest {
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
 
     private BlockingKv<String> kv;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"));
+        server = TestServer.restarting(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 

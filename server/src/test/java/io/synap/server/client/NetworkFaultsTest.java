@@ -10,9 +10,10 @@ import io.synap.client.error.UnavailableException;
 import io.synap.client.kv.BlockingKv;
 import io.synap.client.kv.Kv;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.InProcessServerFixture;
-import io.synap.server.process.FaultProxy;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,19 +36,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** The client, a real server, and a network between them that does not always work. */
 @Timeout(60)
 final class NetworkFaultsTest {
-    private static final System.Logger LOG = System.getLogger(NetworkFaultsTest.class.getName());
 
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
 
     private FaultProxy network;
     private SynapClient client;
 
     @BeforeAll
     static void startServer() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"), "persistence.enabled=false");
+        server = TestServer.restarting(folder.resolve("data"), "persistence.enabled=false");
     }
 
     @AfterAll
@@ -139,8 +139,7 @@ final class NetworkFaultsTest {
 
     @Test
     void increasesAreCountedOnceOverConnectionsThatAreCutAnywhere() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LOG.log(System.Logger.Level.INFO, "NetworkFaultsTest -Dsynap.seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         int calls = 20_000;
         Semaphore some = new Semaphore(500);

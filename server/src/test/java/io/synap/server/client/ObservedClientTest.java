@@ -7,8 +7,8 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.metrics.MicrometerObserver;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.InProcessServerFixture;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ final class ObservedClientTest {
 
     @Test
     void metersTellOfCallsAndConnections() throws IOException {
-        try (InProcessServerFixture server = new InProcessServerFixture(folder.resolve("data"));
+        try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 FaultProxy network = new FaultProxy(server.httpPort());
                 SynapClient client = SynapClient.connect(
                         new ClientOptions().endpoint(network.endpoint()).observer(new MicrometerObserver(registry)))) {

@@ -13,8 +13,7 @@ import io.synap.client.transport.Feed;
 import io.synap.client.transport.Transport;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Queue;
@@ -29,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An ordered worker that starts at the end of a partition while its commits fail. */
 @Timeout(120)
 final class OrderedWorkerStartTest {
-    private static SynapServer server;
+    private static TestServer server;
     private static SynapClient client;
 
     /** Fails commits until it is repaired. Thread-safe. */

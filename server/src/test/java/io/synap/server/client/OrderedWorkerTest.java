@@ -18,6 +18,7 @@ import io.synap.client.transport.Command;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestServer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,7 @@ final class OrderedWorkerTest {
         }
     };
 
-    private final ClientServerFixture server = new ClientServerFixture();
+    private final TestServer server = TestServer.inMemory();
     private final SynapClient client = server.client();
     private final SynapClient other = server.client();
 
@@ -187,7 +188,7 @@ final class OrderedWorkerTest {
         Map<String, List<Long>> handled = new ConcurrentHashMap<>();
         SlowCommits commits = new SlowCommits();
         try (SynapClient slow = SynapClient.connect(new ClientOptions()
-                        .endpoint("127.0.0.1:" + server.port())
+                        .endpoint("127.0.0.1:" + server.httpPort())
                         .observer(commits));
                 Worker first = slow.rooms()
                         .orderedWorker("busy")
@@ -306,7 +307,7 @@ final class OrderedWorkerTest {
             return failure -> {};
         };
         try (SynapClient observed = SynapClient.connect(new ClientOptions()
-                        .endpoint("127.0.0.1:" + server.port())
+                        .endpoint("127.0.0.1:" + server.httpPort())
                         .observer(rebalancing));
                 Worker _ = observed.rooms()
                         .orderedWorker("started")
@@ -354,7 +355,7 @@ final class OrderedWorkerTest {
         };
         Map<String, List<Long>> handled = new ConcurrentHashMap<>();
         try (SynapClient counted = SynapClient.connect(new ClientOptions()
-                        .endpoint("127.0.0.1:" + server.port())
+                        .endpoint("127.0.0.1:" + server.httpPort())
                         .observer(counting));
                 Worker _ = counted.rooms().orderedWorker(group).member("a").handle(_ -> {
                     running.countDown();
@@ -435,7 +436,7 @@ final class OrderedWorkerTest {
             return failure -> {};
         };
         try (SynapClient slow = SynapClient.connect(
-                new ClientOptions().endpoint("127.0.0.1:" + server.port()).observer(slowPolls))) {
+                new ClientOptions().endpoint("127.0.0.1:" + server.httpPort()).observer(slowPolls))) {
             Worker worker = slow.rooms().orderedWorker(group).attempts(1).handle(_ -> {
                 running.countDown();
                 try {

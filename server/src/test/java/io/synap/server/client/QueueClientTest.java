@@ -33,6 +33,7 @@ import io.synap.client.queue.Settlement;
 import io.synap.client.queue.StoredMessage;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.server.testkit.TestServer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,7 +54,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class QueueClientTest {
-    private final ClientServerFixture server = new ClientServerFixture();
+    private final TestServer server = TestServer.inMemory();
     private final SynapClient client = server.client();
     private final BlockingQueues<String> queues = client.queues().blocking();
 

@@ -11,6 +11,7 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.server.process.ServerProcess;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +44,7 @@ final class QueueWorkerRestartTest {
     void aWorkerGoesOnBehindARestartAndHandlesNothingTwice() throws IOException {
         ServerProcess server = start();
         try (DisconnectingProxy relay = new DisconnectingProxy(server.httpPort());
-                SynapClient client = ClientServerFixture.clientOf(relay.port())) {
+                SynapClient client = TestServer.clientOf(relay.port())) {
             BlockingQueues<String> queues = client.queues().blocking();
             queues.create("jobs");
             try (Worker _ = client.queues()

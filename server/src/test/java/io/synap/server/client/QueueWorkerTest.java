@@ -22,6 +22,7 @@ import io.synap.client.work.Worker;
 import io.synap.client.work.WorkerListener;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.TimingRetries;
+import io.synap.server.testkit.TestServer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ final class QueueWorkerTest {
     private static final QueueSettings IMPATIENT =
             QueueSettings.none().maxDeliveries(3).backoff(Duration.ofMillis(1), Duration.ofMillis(1));
 
-    private final ClientServerFixture server = new ClientServerFixture();
+    private final TestServer server = TestServer.inMemory();
     private final SynapClient client = server.client();
     private final BlockingQueues<String> queues = client.queues().blocking();
 
@@ -431,8 +432,8 @@ final class QueueWorkerTest {
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         CountDownLatch started = new CountDownLatch(3);
         CountDownLatch go = new CountDownLatch(1);
-        try (DisconnectingProxy relay = new DisconnectingProxy(server.port());
-                SynapClient cut = ClientServerFixture.clientOf(relay.port());
+        try (DisconnectingProxy relay = new DisconnectingProxy(server.httpPort());
+                SynapClient cut = TestServer.clientOf(relay.port());
                 Worker _ = cut.queues()
                         .worker("cut")
                         .concurrency(3)
@@ -461,10 +462,10 @@ final class QueueWorkerTest {
     void aHandlerDoesNotAcknowledgeAnotherMessageWithItsId() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         Queue<String> seen = new ConcurrentLinkedQueue<>();
-        try (ClientServerFixture empty = new ClientServerFixture();
+        try (TestServer empty = TestServer.inMemory();
                 SynapClient direct = empty.client();
-                DisconnectingProxy proxy = new DisconnectingProxy(server.port());
-                SynapClient moved = ClientServerFixture.clientOf(proxy.port())) {
+                DisconnectingProxy proxy = new DisconnectingProxy(server.httpPort());
+                SynapClient moved = TestServer.clientOf(proxy.port())) {
             BlockingQueues<String> later = direct.queues().blocking();
             queues.create("reused", IMPATIENT);
             later.create("reused", IMPATIENT);
@@ -484,7 +485,7 @@ final class QueueWorkerTest {
                         }
                     })) {
                 until(() -> !seen.isEmpty());
-                proxy.target(empty.port());
+                proxy.target(empty.httpPort());
                 proxy.cut();
                 until(() -> worker.figures().waiting() == 1);
                 go.countDown();

@@ -11,19 +11,18 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.TimingRetries;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.FaultProxy;
-import io.synap.server.process.RespClient;
-import io.synap.server.process.RespClient.ErrorReply;
 import io.synap.server.process.ServerProcess;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.RespClient.ErrorReply;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
@@ -53,7 +52,7 @@ class ReplicaAckedWritesTest {
     @TempDir
     static Path folder;
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static final TestHttpClient HTTP = new TestHttpClient();
 
     private static ServerProcess primary;
     private static ServerProcess frozen;
@@ -181,13 +180,8 @@ class ReplicaAckedWritesTest {
 
     private static HttpResponse<String> http(String method, String path, String body, String... headers)
             throws Exception {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + primary.httpPort() + path))
-                .method(method, HttpRequest.BodyPublishers.ofString(body));
-        if (headers.length > 0) {
-            request.headers(headers);
-        }
-        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return HTTP.send(
+                TestRequest.to(primary.httpPort(), path).method(method, body).headers(headers));
     }
 
     private static String copies(HttpResponse<String> response) {
@@ -343,7 +337,7 @@ class ReplicaAckedWritesTest {
 
     @Test
     void anEmbeddedClientDoesToo() throws Exception {
-        SynapServer alone = TestServer.start(SynapConfig.load(
+        TestServer alone = TestServer.start(SynapConfig.load(
                 null,
                 Map.of(),
                 List.of(

@@ -12,8 +12,9 @@ import io.synap.client.kv.Kv;
 import io.synap.client.queue.Queues;
 import io.synap.client.transport.Caller;
 import io.synap.server.Eventually;
-import io.synap.server.process.FaultProxy;
 import io.synap.server.process.ServerProcess;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.TestSeed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -123,8 +124,7 @@ final class RestartUnderLoadTest {
 
     @Test
     void nothingAcknowledgedIsLostAndNothingIsDoneTwice() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LOG.log(System.Logger.Level.INFO, "RestartUnderLoadTest -Dsynap.seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         Path data = folder.resolve("data");
         ServerProcess server = start(data);

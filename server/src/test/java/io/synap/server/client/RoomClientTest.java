@@ -26,7 +26,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.WireEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,13 +51,13 @@ final class RoomClientTest {
     @TempDir
     private static Path folder;
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
     private static BlockingRooms<String> rooms;
 
     @BeforeAll
     static void start() throws IOException {
-        server = new InProcessServerFixture(folder.resolve("data"));
+        server = TestServer.restarting(folder.resolve("data"));
         client = SynapClient.connect("127.0.0.1:" + server.httpPort());
         rooms = client.rooms().blocking();
     }
@@ -392,7 +392,7 @@ final class RoomClientTest {
             cursor = events.next().cursor().orElseThrow();
         }
         try (DisconnectingProxy proxy = new DisconnectingProxy(server.httpPort());
-                SynapClient distant = ClientServerFixture.clientOf(proxy.port());
+                SynapClient distant = TestServer.clientOf(proxy.port());
                 LiveItems<WireEvent> events =
                         Live.items(distant.events("stream.subscribe", room.text("cursor", cursor)))) {
             assertThat(events.next().type()).isEqualTo("opened");

@@ -17,6 +17,7 @@ import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.tracing.OpenTelemetryObserver;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -34,9 +35,10 @@ final class TracedClientTest {
                     .addSpanProcessor(SimpleSpanProcessor.create(spans))
                     .build())
             .build();
-    private final ClientServerFixture server = new ClientServerFixture();
-    private final SynapClient client = SynapClient.connect(
-            new ClientOptions().endpoint("127.0.0.1:" + server.port()).observer(new OpenTelemetryObserver(telemetry)));
+    private final TestServer server = TestServer.inMemory();
+    private final SynapClient client = SynapClient.connect(new ClientOptions()
+            .endpoint("127.0.0.1:" + server.httpPort())
+            .observer(new OpenTelemetryObserver(telemetry)));
 
     @AfterEach
     void close() {

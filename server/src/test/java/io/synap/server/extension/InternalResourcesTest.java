@@ -16,8 +16,7 @@ import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.extension.LogServerFixture.Answer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -202,7 +201,7 @@ final class InternalResourcesTest {
                 .doesNotContain("queue_receive");
         assertThatThrownBy(() -> key("kv", "inspect")).hasMessageContaining("only for the resources queue");
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
-        assertThat(TestServer.node(server.server()).featureLevel().get()).isEqualTo(5);
+        assertThat(server.node().featureLevel().get()).isEqualTo(5);
     }
 
     @Test

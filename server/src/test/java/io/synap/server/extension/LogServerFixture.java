@@ -10,16 +10,16 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.extension.logs.FakeAiProvider;
-import io.synap.server.lifecycle.RestartingServer;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -44,10 +44,9 @@ import java.util.stream.Stream;
  */
 public final class LogServerFixture implements AutoCloseable {
     private static final AtomicInteger PROJECTS = new AtomicInteger();
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient HTTP = new TestHttpClient();
 
-    private final RestartingServer restarting;
+    private final TestServer restarting;
     private final Path folder;
     private final int port;
 
@@ -113,10 +112,11 @@ public final class LogServerFixture implements AutoCloseable {
                 "logs.commands={hello: echo hello, fail: 'false', script: sh " + folder.resolve("script.sh") + "}"));
         all.addAll(sets);
         Path file = Files.writeString(TempDirectories.temporary("logs-config").resolve("config.yml"), "");
-        connected = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
-        port = TestServer.httpPort(connected);
+        restarting = TestServer.start(SynapConfig.load(file, Map.of(), all), clock);
+        connected = restarting.instance();
+        port = restarting.httpPort();
         client = SynapClient.over(connected.transport(), new ClientOptions());
-        restarting = new RestartingServer(connected);
+        restarting.restartOnRequest();
     }
 
     /** The server of all tests in this process. Nobody closes it. */
@@ -172,29 +172,37 @@ public final class LogServerFixture implements AutoCloseable {
     }
 
     public LogProjectStore store() {
-        return TestServer.logs(server()).analysis().store();
+        return extensions().analysis().store();
     }
 
     public AiGateway ai() {
-        return TestServer.logs(server()).analysis().ai();
+        return extensions().analysis().ai();
     }
 
     public LogSearchIndex index() {
-        return TestServer.logs(server()).analysis().index();
+        return extensions().analysis().index();
     }
 
     /** A client in this process. */
     public synchronized SynapClient client() {
         if (connected.wantsRestart()) {
             client.close();
-            connected = server();
+            connected = server().instance();
             client = SynapClient.over(connected.transport(), new ClientOptions());
         }
         return client;
     }
 
-    public SynapServer server() {
+    public TestServer server() {
         return restarting.awaitRunning();
+    }
+
+    public DataNode node() {
+        return server().node();
+    }
+
+    public ExtensionHost extensions() {
+        return server().extensions();
     }
 
     public Path folder() {
@@ -233,16 +241,14 @@ public final class LogServerFixture implements AutoCloseable {
 
     /** @param headers names and values in turn */
     public Answer send(String method, String path, BodyPublisher body, String... headers) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url(path)))
-                .timeout(Duration.ofMinutes(2))
-                .method(method, body);
-        SynapServer target = server();
+        TestRequest request =
+                TestRequest.to(url(path)).timeout(Duration.ofMinutes(2)).method(method, body);
+        SynapServer target = server().instance();
         try {
-            HttpResponse<byte[]> response = HTTP.send(
-                    (headers.length == 0 ? request : request.headers(headers)).build(), BodyHandlers.ofByteArray());
+            HttpResponse<byte[]> response = HTTP.send(request.headers(headers), BodyHandlers.ofByteArray());
             return new Answer(response.statusCode(), response.headers(), response.body());
         } catch (IOException failed) {
-            if (method.equals("GET") && !server().equals(target)) {
+            if (method.equals("GET") && !server().instance().equals(target)) {
                 // A restart has closed the connection.
                 return send(method, path, body, headers);
             }
@@ -262,6 +268,6 @@ public final class LogServerFixture implements AutoCloseable {
 
     /** A service of an extension, its settings or its counters. */
     public <T> T component(Class<T> type) {
-        return TestServer.logs(server()).runtime().get(type);
+        return extensions().runtime().get(type);
     }
 }

@@ -9,7 +9,6 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.extension.LogServerFixture.Answer;
 import io.synap.server.extension.jobs.JobQueueFixture;
-import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -263,7 +262,7 @@ public class LogsBudgetTest {
     private static LogServerFixture leader(List<LogServerFixture> members) {
         List<LogServerFixture> found = new ArrayList<>();
         Eventually.untilAskingRarely(() -> found.addAll(members.stream()
-                .filter(each -> TestServer.node(each.server()).role() == ReplicationRole.PRIMARY)
+                .filter(each -> each.node().role() == ReplicationRole.PRIMARY)
                 .toList()));
         return found.getFirst();
     }

@@ -12,15 +12,15 @@ import io.synap.logs.descriptor.LogExportDescriptors;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -48,8 +48,7 @@ class StreamedReplyTest {
     private static final byte[] MEGABYTE = new byte[1 << 20];
 
     private static final LogServerFixture server = LogServerFixture.start();
-    private static final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient http = new TestHttpClient();
 
     @AfterAll
     static void stop() {
@@ -88,14 +87,13 @@ class StreamedReplyTest {
         return socket;
     }
 
-    private static HttpResponse<InputStream> open(HttpClient client, String root) {
-        return client.sendAsync(
-                        HttpRequest.newBuilder(URI.create(root + STREAM.path())).build(), BodyHandlers.ofInputStream())
+    private static HttpResponse<InputStream> open(TestHttpClient client, String root) {
+        return client.sendAsync(TestRequest.to(root + STREAM.path()), BodyHandlers.ofInputStream())
                 .join();
     }
 
     /** The second piece is written only after the client has the first. */
-    private static void piecesArriveAtOnceAndAFailureShows(LogServerFixture at, HttpClient client, String root)
+    private static void piecesArriveAtOnceAndAFailureShows(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         for (boolean fails : List.of(true, false)) {
             Semaphore read = new Semaphore(0);
@@ -122,7 +120,7 @@ class StreamedReplyTest {
     }
 
     /** With HTTP/2, they share a connection. */
-    private static void aFailureSparesAnotherAnswer(LogServerFixture at, HttpClient client, String root)
+    private static void aFailureSparesAnotherAnswer(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         Semaphore failed = new Semaphore(0);
         writes(at, out -> {
@@ -139,7 +137,7 @@ class StreamedReplyTest {
         assertThat(other.body()).hasContent("z");
     }
 
-    private static void aDepartureEndsTheWriter(LogServerFixture at, HttpClient client, String root)
+    private static void aDepartureEndsTheWriter(LogServerFixture at, TestHttpClient client, String root)
             throws IOException {
         Endless writer = new Endless();
         writes(at, writer);
@@ -236,10 +234,7 @@ class StreamedReplyTest {
                 assertThat(socket.getInputStream().readAllBytes()).hasSizeGreaterThan(MEGABYTE.length);
             }
             for (HttpClient.Version version : HttpClient.Version.values()) {
-                try (HttpClient client = HttpClient.newBuilder()
-                        .version(version)
-                        .sslContext(trusting.context())
-                        .build()) {
+                try (TestHttpClient client = new TestHttpClient(version, trusting.context())) {
                     aFailureSparesAnotherAnswer(secure, client, "https://localhost:" + secure.port());
                     aDepartureEndsTheWriter(secure, client, "https://localhost:" + secure.port());
                 }

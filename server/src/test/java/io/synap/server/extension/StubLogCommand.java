@@ -2,7 +2,6 @@ package io.synap.server.extension;
 
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import java.lang.reflect.Field;
 import java.util.Map;
@@ -25,7 +24,7 @@ public record StubLogCommand(CommandSpec command, String path) {
             Field handlers = ExtensionRuntime.class.getDeclaredField("handlers");
             handlers.setAccessible(true);
             ((Map<CommandSpec, ExtensionHandler>)
-                            handlers.get(TestServer.logs(server.server()).runtime()))
+                            handlers.get(server.extensions().runtime()))
                     .put(command, handler);
         } catch (ReflectiveOperationException changed) {
             throw new LinkageError("ExtensionRuntime has no field with its handlers", changed);

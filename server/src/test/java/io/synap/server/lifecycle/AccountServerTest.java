@@ -7,12 +7,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.FakeHeap;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
@@ -49,13 +48,12 @@ final class AccountServerTest {
     private static final String ADMIN = "Bearer " + ADMIN_KEY;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
 
     @TempDir
     Path folder;
 
-    private SynapServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() throws IOException {
@@ -67,7 +65,7 @@ final class AccountServerTest {
     @AfterEach
     void stop() {
         http.close();
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
     }
 
     @Test
@@ -131,11 +129,11 @@ final class AccountServerTest {
 
     @Test
     void aTokenFromAServerWithoutAuthenticationIsRefusedOnceThatIsEnabled() throws Exception {
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         server = TestServer.start("persistence.dir=" + folder.resolve("data"), "auth.enabled=false");
         JsonNode issued =
                 ask("POST", "/auth/tokens", "", "{'username':'eve','permissions':[{'resource':'*','action':'all'}]}");
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         start();
 
         assertThat(status("GET", "/auth/users", "Bearer " + issued.get("token").textValue(), ""))
@@ -307,7 +305,7 @@ final class AccountServerTest {
             admin.call("ACL", "SETUSER", "ann", "on", ">correct horse", "%R~a", "+@read");
         }
         ask("POST", "/auth/users/ann/roles", ADMIN, "{'role':'reader'}");
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         start();
         try (RawRespConnection client = new RawRespConnection(server.respPort())) {
             client.call("AUTH", ADMIN_KEY);
@@ -422,14 +420,14 @@ final class AccountServerTest {
                 .textValue();
         stop();
         start();
-        try (HttpClient again = HttpClient.newHttpClient()) {
-            HttpRequest request = request("GET", "/auth/me", "Bearer " + token, "");
-            assertThat(again.send(request, BodyHandlers.ofString()).body()).contains("\"username\":\"ann\"");
+        try (TestHttpClient again = TestHttpClient.offeringHttp2()) {
+            TestRequest request = request("GET", "/auth/me", "Bearer " + token, "");
+            assertThat(again.send(request).body()).contains("\"username\":\"ann\"");
         }
     }
 
     private JsonNode ask(String method, String path, String authorization, String json) throws Exception {
-        HttpResponse<String> response = http.send(request(method, path, authorization, json), BodyHandlers.ofString());
+        HttpResponse<String> response = http.send(request(method, path, authorization, json));
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return JSON.readTree(response.body());
     }
@@ -439,17 +437,11 @@ final class AccountServerTest {
                 .statusCode();
     }
 
-    private HttpRequest request(String method, String path, String authorization, String json) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort() + path))
-                .method(
-                        method,
-                        json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(json.replace('\'', '"')))
-                .header("Content-Type", "application/json");
-        return (authorization.isEmpty() ? request : request.header("Authorization", authorization)).build();
-    }
-
-    private String httpPort() {
-        return Integer.toString(TestServer.httpPort(server));
+    private TestRequest request(String method, String path, String authorization, String json) {
+        return server.request(path)
+                .method(method, json.replace('\'', '"'))
+                .asJson()
+                .authorization(authorization);
     }
 
     private static String basic(String user, String password) {
@@ -460,19 +452,16 @@ final class AccountServerTest {
     /** Verifying one password takes tens of milliseconds. */
     @Test
     void aThousandLoginsAtOnceDoNotHoldUpOthers() throws Exception {
-        String address = "http://" + TestServer.httpAddress(server);
-        HttpRequest login = HttpRequest.newBuilder(URI.create(address + "/auth/me"))
+        String address = "http://" + server.httpAddress();
+        TestRequest login = TestRequest.to(address + "/auth/me")
                 .header(
                         "authorization",
-                        "Basic " + Base64.getEncoder().encodeToString("a:b".getBytes(StandardCharsets.UTF_8)))
-                .build();
+                        "Basic " + Base64.getEncoder().encodeToString("a:b".getBytes(StandardCharsets.UTF_8)));
         List<CompletableFuture<HttpResponse<Void>>> logins = Stream.generate(
                         () -> http.sendAsync(login, BodyHandlers.discarding()))
                 .limit(1_000)
                 .toList();
-        HttpRequest health = HttpRequest.newBuilder(URI.create(address + "/health"))
-                .timeout(Duration.ofSeconds(15))
-                .build();
+        TestRequest health = TestRequest.to(address + "/health").timeout(Duration.ofSeconds(15));
         for (int i = 0; i < 20; i++) {
             assertThat(http.send(health, BodyHandlers.discarding()).statusCode())
                     .isEqualTo(200);

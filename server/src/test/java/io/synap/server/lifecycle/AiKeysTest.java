@@ -19,13 +19,11 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.extension.logs.FakeAiProvider;
 import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,13 +123,13 @@ class AiKeysTest {
         SdkTracerProvider tracers = SdkTracerProvider.builder()
                 .addSpanProcessor(SimpleSpanProcessor.create(spans))
                 .build();
-        SynapServer server = TestServer.start(
+        TestServer server = TestServer.of(ServerInternals.start(
                 LoadedConfig.of(config),
                 Clock.systemUTC(),
                 List.of(),
-                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null));
+                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null)));
         try (tracers;
-                HttpClient client = HttpClient.newHttpClient()) {
+                TestHttpClient client = new TestHttpClient()) {
             root.addAppender(lines);
             root.setLevel(Level.DEBUG);
             use(server, client);
@@ -149,15 +147,12 @@ class AiKeysTest {
                 .doesNotContainIgnoringCase(SECRET);
     }
 
-    private void use(SynapServer server, HttpClient client) throws IOException {
-        String address = "http://" + TestServer.httpAddress(server);
+    private void use(TestServer server, TestHttpClient client) throws IOException {
+        String address = "http://" + server.httpAddress();
         UnaryOperator<String> ask = line -> {
             String[] parts = (line + " ").split(" ", 3);
-            HttpRequest request = HttpRequest.newBuilder(URI.create(address + parts[1]))
-                    .method(parts[0], BodyPublishers.ofString(parts[2].strip()))
-                    .build();
-            String body =
-                    client.sendAsync(request, BodyHandlers.ofString()).join().body();
+            TestRequest request = TestRequest.to(address + parts[1]).method(parts[0], parts[2].strip());
+            String body = client.sendAsync(request).join().body();
             shown.add(body);
             return body;
         };

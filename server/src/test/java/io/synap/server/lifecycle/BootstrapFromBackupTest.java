@@ -9,7 +9,8 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,10 +54,10 @@ final class BootstrapFromBackupTest {
         List<String> settings = new ArrayList<>(
                 List.of("persistence.dir=" + folder.resolve(data), "http.port=0", "resp.port=0", "replication.port=0"));
         settings.addAll(List.of(more));
-        SynapServer server = SynapServer.start(SynapConfig.load(null, Map.of(), settings));
+        TestServer server = TestServer.of(SynapServer.start(SynapConfig.load(null, Map.of(), settings)));
         try (Closeable _ = server::close;
                 RespClient client = new RespClient(server.respPort())) {
-            Eventually.until(() -> TestServer.node(server).role() == ReplicationRole.PRIMARY);
+            Eventually.until(() -> server.node().role() == ReplicationRole.PRIMARY);
             var _ = client.call("SCREATE", "orders");
             return (Long) Objects.requireNonNull(client.call("SPUBLISH", "orders", "placed", "1"));
         }

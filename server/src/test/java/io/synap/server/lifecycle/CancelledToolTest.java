@@ -31,7 +31,7 @@ final class CancelledToolTest {
 
     private static void awaitWaiters(LogServerFixture server, int count) {
         int shard = HashSlots.shardOf(QUEUE.getBytes(UTF_8));
-        Eventually.until(() -> server.server().storage().node().waiters().count(shard) == count);
+        Eventually.until(() -> server.node().waiters().count(shard) == count);
     }
 
     private static CompletableFuture<LogServerFixture.Answer> waitingReceive(

@@ -1,11 +1,12 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.VOTERS;
+import static io.synap.server.testkit.ThreeVoterCluster.VOTERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 @Timeout(180)
 class ClusterBadDiskTest {
-    private InProcessCluster cluster;
+    private ThreeVoterCluster cluster;
     private String leader;
     private List<String> followers;
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder, "persistence.history.disk_reserve_bytes=1mb");
+        cluster = new ThreeVoterCluster(folder, "persistence.history.disk_reserve_bytes=1mb");
         leader = cluster.leader();
         followers = cluster.followers();
         Eventually.until(() -> VOTERS.stream().allMatch(this::isReady));
@@ -55,7 +56,7 @@ class ClusterBadDiskTest {
 
     private String redis(String member, String... command) throws IOException {
         try (RespClient client = new RespClient(cluster.member(member).respPort(), 60_000)) {
-            client.call("AUTH", InProcessCluster.KEY);
+            client.call("AUTH", ThreeVoterCluster.KEY);
             return String.valueOf(client.call(command));
         }
     }
@@ -66,13 +67,12 @@ class ClusterBadDiskTest {
     }
 
     private long term() {
-        return Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog())
-                .term();
+        return cluster.member(leader).replicatedLog().term();
     }
 
     @Test
     void slowLeaderHandsOverWithoutAReloadWhileAllStayReady() throws Exception {
-        SynapServer before = cluster.member(leader).server();
+        SynapServer before = cluster.member(leader).instance();
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), 700)) {
             Eventually.untilAskingRarely(() -> {
                 assertThat(VOTERS).allMatch(this::isReady);
@@ -83,7 +83,7 @@ class ClusterBadDiskTest {
             for (String member : VOTERS) {
                 assertThat(redis(member, "SET", "key", member)).isEqualTo("OK");
             }
-            assertThat(cluster.member(leader).server()).isSameAs(before);
+            assertThat(cluster.member(leader).instance()).isSameAs(before);
         }
     }
 

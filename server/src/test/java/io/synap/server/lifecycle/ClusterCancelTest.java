@@ -1,18 +1,20 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.KEY;
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.process.FaultProxy;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -39,15 +41,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCancelTest {
-    private static InProcessCluster cluster;
-    private static InProcessServerFixture other;
+    private static ThreeVoterCluster cluster;
+    private static TestServer other;
 
     private String leader;
     private String follower;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder);
+        cluster = new ThreeVoterCluster(folder);
         other = cluster.addGroupWith("far");
     }
 
@@ -69,7 +71,7 @@ class ClusterCancelTest {
     }
 
     private void awaitWaiters(String name, int count) {
-        DataNode node = name.startsWith("{far}") ? other.server().storage().node() : cluster.node(leader);
+        DataNode node = name.startsWith("{far}") ? other.node() : cluster.node(leader);
         Eventually.until(() -> node.waiters().count(HashSlots.shardOf(name.getBytes(UTF_8))) == count);
     }
 
@@ -231,7 +233,7 @@ class ClusterCancelTest {
 
     @Test
     void waitsAreCancelledAfterALeadershipTransfer() throws Exception {
-        List<JsonWebSocketClient> sockets = InProcessCluster.VOTERS.stream()
+        List<JsonWebSocketClient> sockets = ThreeVoterCluster.VOTERS.stream()
                 .map(member -> cluster.socket(member, "/ws"))
                 .toList();
         sockets.forEach(socket -> pop(socket, 1, "{near}transfer"));

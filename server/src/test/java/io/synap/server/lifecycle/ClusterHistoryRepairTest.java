@@ -11,8 +11,9 @@ import io.synap.replication.raft.ClusterQuorumRecovery;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
 import io.synap.server.process.SealedRoom;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +34,10 @@ class ClusterHistoryRepairTest {
     Path folder;
 
     /** Reads from the member's own data, whatever its role. */
-    private static SealedRoom.Redis redis(InProcessCluster cluster, String member, boolean itself) {
+    private static SealedRoom.Redis redis(ThreeVoterCluster cluster, String member, boolean itself) {
         return command -> {
             try (RespClient client = new RespClient(cluster.member(member).respPort())) {
-                client.call("AUTH", InProcessCluster.KEY);
+                client.call("AUTH", ThreeVoterCluster.KEY);
                 client.call(itself ? "READONLY" : "READWRITE");
                 return client.call(command);
             } catch (IOException restarting) {
@@ -47,10 +48,10 @@ class ClusterHistoryRepairTest {
 
     @Test
     void leaderAndFollowerRepairWhatAReadFindsMissingOrDamaged() throws IOException {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String leader = cluster.leader();
             String follower = cluster.followers().getFirst();
-            Path[] all = InProcessCluster.VOTERS.stream().map(folder::resolve).toArray(Path[]::new);
+            Path[] all = ThreeVoterCluster.VOTERS.stream().map(folder::resolve).toArray(Path[]::new);
             SealedRoom lost = new SealedRoom("lost", redis(cluster, leader, false));
             lost.append(redis(cluster, leader, false), 1);
             String lostFile = SealedRoom.awaitSameFiles(1, all).getFirst();
@@ -84,7 +85,7 @@ class ClusterHistoryRepairTest {
     @Test
     @Tag("nightly")
     void appendsAreRefusedWhileNoQuorumIsAboveItsReserve() throws IOException {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String follower = cluster.followers().getFirst();
             new SealedRoom("room", leader).append(leader, 1);
@@ -103,22 +104,19 @@ class ClusterHistoryRepairTest {
     @Test
     @Tag("nightly")
     void survivorOfALostQuorumKeepsItsHistoryAndPassesItOn() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String survivor = cluster.followers().getFirst();
             Path data = folder.resolve(survivor);
             SealedRoom room = new SealedRoom("room", leader);
             room.append(leader, 2);
             room.assertServedBy(redis(cluster, survivor, true));
-            TestServer.persistence(cluster.member(survivor).server())
-                    .snapshots()
-                    .snapshotNow()
-                    .join();
+            cluster.member(survivor).persistence().snapshots().snapshotNow().join();
             List<String> inSnapshot = SealedRoom.files(data);
             room.append(leader, 2);
             room.remove(leader, 2);
             room.assertServedBy(redis(cluster, survivor, true));
-            InProcessCluster.VOTERS.forEach(cluster::stop);
+            ThreeVoterCluster.VOTERS.forEach(cluster::stop);
             // As if the disk had lagged, so that only the log has these events.
             for (String file : SealedRoom.files(data)) {
                 if (!inSnapshot.contains(file)) {
@@ -137,7 +135,7 @@ class ClusterHistoryRepairTest {
             cluster.start(survivor);
             room.assertServedBy(redis(cluster, survivor, false));
 
-            String other = InProcessCluster.VOTERS.stream()
+            String other = ThreeVoterCluster.VOTERS.stream()
                     .filter(name -> !name.equals(survivor))
                     .findFirst()
                     .orElseThrow();
@@ -147,7 +145,7 @@ class ClusterHistoryRepairTest {
         }
     }
 
-    private static FileRunStore store(InProcessCluster cluster, String member) {
+    private static FileRunStore store(ThreeVoterCluster cluster, String member) {
         return Objects.requireNonNull(cluster.node(member).history().store());
     }
 }

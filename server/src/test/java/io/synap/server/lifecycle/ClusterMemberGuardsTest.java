@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,9 +13,10 @@ import io.synap.client.live.LiveItems;
 import io.synap.client.pubsub.BlockingPubSub;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.limit.FakeHeap;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,11 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 @Timeout(120)
 class ClusterMemberGuardsTest {
-    private static InProcessCluster cluster;
+    private static ThreeVoterCluster cluster;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder, "monitor.paths=[/api/v1/kv/*]");
+        cluster = new ThreeVoterCluster(folder, "monitor.paths=[/api/v1/kv/*]");
     }
 
     @AfterAll
@@ -61,7 +62,7 @@ class ClusterMemberGuardsTest {
                 cluster.socketAfter(member, "/ws", "stream.subscribe", "{'room':'watched','presence':true}"));
         try (RespClient redis = new RespClient(cluster.member(member).respPort(), 10_000);
                 FakeHeap heap = new FakeHeap()) {
-            assertThat(redis.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            assertThat(redis.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
             assertThat(redis.call("SUBSCRIBE", "news")).asString().contains("news");
             heap.collected(70, 0);
 
@@ -75,7 +76,7 @@ class ClusterMemberGuardsTest {
             }
         }
         JsonWebSocketClient again = sockets.getLast();
-        InProcessCluster.succeeded(again.ask("stream.subscribe", "{'room':'watched','presence':true}"));
+        ThreeVoterCluster.succeeded(again.ask("stream.subscribe", "{'room':'watched','presence':true}"));
         cluster.socketAfter(cluster.leader(), "/ws", "presence.join", "{'room':'watched','member':'later'}");
         assertNext(again, "join", "later");
     }
@@ -90,7 +91,7 @@ class ClusterMemberGuardsTest {
                 .asBoolean());
         ClientOptions options = new ClientOptions()
                 .endpoint("127.0.0.1:" + cluster.member(member).httpPort())
-                .key(InProcessCluster.KEY);
+                .key(ThreeVoterCluster.KEY);
         try (SynapClient client = SynapClient.connect(options);
                 LiveItems<PubSubItem<String>> items = Live.items(client.pubsub().subscribe("peak"))) {
             BlockingPubSub<String> pubsub = client.pubsub().blocking();

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterPipelineTimeoutTest {
     private static final int REQUESTS = 200;
 
-    private final List<InProcessServerFixture> members = new ArrayList<>();
+    private final List<TestServer> members = new ArrayList<>();
 
     @AfterEach
     void stop() {
-        members.forEach(InProcessServerFixture::close);
+        members.forEach(TestServer::close);
     }
 
     @Test
@@ -36,7 +37,7 @@ class ClusterPipelineTimeoutTest {
                 .mapToObj(i -> "n" + i + "@127.0.0.1:" + TestPorts.free())
                 .toList();
         for (int i = 0; i < nodes.size(); i++) {
-            members.add(new InProcessServerFixture(
+            members.add(TestServer.restarting(
                     folder.resolve("n" + i),
                     "persistence.segment_bytes=4mb",
                     "cluster.enabled=true",
@@ -44,8 +45,8 @@ class ClusterPipelineTimeoutTest {
                     "cluster.spare=" + (i == 1),
                     "cluster.nodes=" + nodes.subList(0, i + 1)));
         }
-        Eventually.until(() -> members.stream()
-                .allMatch(each -> TestServer.node(each.server()).featureLevel().allows(FeatureLevel.MEMBER_LINK)));
+        Eventually.until(() ->
+                members.stream().allMatch(each -> each.node().featureLevel().allows(FeatureLevel.MEMBER_LINK)));
         members.removeFirst().close();
 
         try (RespClient client = new RespClient(members.getFirst().respPort(), 60_000)) {

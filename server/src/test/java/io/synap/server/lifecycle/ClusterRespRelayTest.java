@@ -6,14 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ class ClusterRespRelayTest {
     private static final int READER = 2;
     private static final int SPARE = 3;
 
-    private final List<InProcessServerFixture> members = new ArrayList<>();
+    private final List<TestServer> members = new ArrayList<>();
     private final List<AutoCloseable> clients = new ArrayList<>();
 
     /** The first two members take turns. */
@@ -52,7 +53,7 @@ class ClusterRespRelayTest {
                 .mapToObj(i -> "n" + i + "@127.0.0.1:" + TestPorts.free())
                 .toList();
         for (int i = 0; i <= SPARE; i++) {
-            members.add(new InProcessServerFixture(
+            members.add(TestServer.restarting(
                     folder.resolve("n" + i),
                     "persistence.segment_bytes=4mb",
                     "cluster.enabled=true",
@@ -75,11 +76,11 @@ class ClusterRespRelayTest {
 
     @AfterAll
     void stop() {
-        members.reversed().forEach(InProcessServerFixture::close);
+        members.reversed().forEach(TestServer::close);
     }
 
     private DataNode node(int member) {
-        return TestServer.node(members.get(member).server());
+        return members.get(member).node();
     }
 
     private void awaitLinks() {
@@ -365,7 +366,7 @@ class ClusterRespRelayTest {
 
     @Test
     void eachRequestOfAnHttpConnectionIsRoutedByItself() {
-        InProcessServerFixture member = members.get(follower());
+        TestServer member = members.get(follower());
         member.ask("GET /api/v1/kv/a");
         assertThat(member.ask("GET /api/v1/replication").path("role").asText()).isEqualTo("replica");
     }
@@ -388,7 +389,7 @@ class ClusterRespRelayTest {
 
     @Test
     void aWebSocketSeesPresenceAndTheGapOfAHandover() throws Exception {
-        HttpClient http = HttpClient.newHttpClient();
+        TestHttpClient http = new TestHttpClient();
         clients.add(http::shutdownNow);
         List<JsonWebSocketClient> pages = new ArrayList<>();
         for (int member = 0; member <= SPARE; member++) {

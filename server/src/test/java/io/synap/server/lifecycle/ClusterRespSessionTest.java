@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
 import io.synap.server.core.topology.MemberLinks;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,11 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClusterRespSessionTest {
     private final List<RespClient> clients = new ArrayList<>();
-    private InProcessCluster cluster;
+    private ThreeVoterCluster cluster;
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder, "pubsub.notify_keyspace_events=Km", "auth.audit_room=audit");
+        cluster = new ThreeVoterCluster(folder, "pubsub.notify_keyspace_events=Km", "auth.audit_room=audit");
     }
 
     @AfterAll
@@ -44,7 +45,7 @@ class ClusterRespSessionTest {
     private RespClient connect(String member, String... commands) throws IOException {
         RespClient client = new RespClient(cluster.member(member).respPort(), 30_000);
         clients.add(client);
-        assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+        assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
         for (String each : commands) {
             assertThat(call(client, each)).doesNotContain("ErrorReply");
         }

@@ -7,7 +7,9 @@ import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,12 +34,12 @@ class ClusterStateTest {
     Path folder;
 
     private final List<String> nodes = new ArrayList<>();
-    private final List<InProcessServerFixture> members = new ArrayList<>();
-    private final JsonClient http = new JsonClient();
+    private final List<TestServer> members = new ArrayList<>();
+    private final TestHttpClient http = new TestHttpClient();
 
     @AfterEach
     void stop() {
-        members.forEach(InProcessServerFixture::close);
+        members.forEach(TestServer::close);
         http.close();
     }
 
@@ -51,7 +53,7 @@ class ClusterStateTest {
         startNext();
         Eventually.until(() -> members.stream().allMatch(each -> level(each).allows(FeatureLevel.MAX)));
         members.removeLast().close();
-        InProcessServerFixture follower = members.get(1 - members.indexOf(leader()));
+        TestServer follower = members.get(1 - members.indexOf(leader()));
         aChangeWaitsForTheFeatureLevel(follower);
         onlyReplicatedSettingsReachTheLeader(follower);
         aReloadCommitsOnlyEditedValues(follower);
@@ -60,7 +62,7 @@ class ClusterStateTest {
         tokensAndSettingsSurviveALeaderChangeAndARestart();
     }
 
-    private void aChangeWaitsForTheFeatureLevel(InProcessServerFixture follower) throws IOException {
+    private void aChangeWaitsForTheFeatureLevel(TestServer follower) throws IOException {
         // The missing member holds the level back.
         level(leader()).confirm(3);
         level(leader()).raise(3);
@@ -82,7 +84,7 @@ class ClusterStateTest {
         awaitOnAll(EVENTS, "AK");
     }
 
-    private void onlyReplicatedSettingsReachTheLeader(InProcessServerFixture follower) {
+    private void onlyReplicatedSettingsReachTheLeader(TestServer follower) {
         assertThat(follower.redis("CONFIG", "SET", EVENTS, "KEA", "slowlog-max-len", "7"))
                 .isEqualTo("OK");
         assertSetting(follower, EVENTS, "AKE");
@@ -97,9 +99,9 @@ class ClusterStateTest {
         assertSetting(leader(), POLICY, "allkeys-lru");
     }
 
-    private void aReloadCommitsOnlyEditedValues(InProcessServerFixture follower) throws IOException {
+    private void aReloadCommitsOnlyEditedValues(TestServer follower) throws IOException {
         Files.writeString(file(members.indexOf(follower)), "memory:\n  policy: volatile-lru\n");
-        follower.server().reload();
+        follower.instance().reload();
         assertSetting(follower, EVENTS, "AKE");
         assertSetting(follower, "slowlog-max-len", "128");
         assertSetting(leader(), POLICY, "volatile-lru");
@@ -127,34 +129,32 @@ class ClusterStateTest {
     }
 
     private void tokensAndSettingsSurviveALeaderChangeAndARestart() throws Exception {
-        InProcessServerFixture former = leader();
+        TestServer former = leader();
         String login = "{\"username\":\"root\",\"password\":\"a-long-password\"";
         former.ask("POST /auth/users " + login + ",\"roles\":[\"admin\"]}");
         String token =
                 former.ask("POST /auth/login " + login + "}").path("token").asText();
-        for (InProcessServerFixture each : members) {
-            Eventually.holds(
-                    () -> http.ask(each.server(), token, "GET /api/v1/config").has("settings"));
+        for (TestServer each : members) {
+            Eventually.holds(() -> http.ask(each, token, "GET /api/v1/config").has("settings"));
         }
-        var _ = http.ask(
-                former.server(), token, "POST /api/v1/cluster/drain {\"node\":\"n" + members.indexOf(former) + "\"}");
+        var _ = http.ask(former, token, "POST /api/v1/cluster/drain {\"node\":\"n" + members.indexOf(former) + "\"}");
         Eventually.until(() -> !leads(former));
         assertAcceptsAndNotifies(leader(), token);
 
-        members.reversed().forEach(InProcessServerFixture::close);
+        members.reversed().forEach(TestServer::close);
         // Alone, it has only its own folder.
-        InProcessServerFixture restarted = start(members.indexOf(former) == 0 ? 1 : 0);
+        TestServer restarted = start(members.indexOf(former) == 0 ? 1 : 0);
         members.add(restarted);
         assertAcceptsAndNotifies(restarted, token);
     }
 
-    private void assertAcceptsAndNotifies(InProcessServerFixture member, String token) throws Exception {
-        assertThat(http.ask(member.server(), token, "GET /api/v1/config").toString())
+    private void assertAcceptsAndNotifies(TestServer member, String token) throws Exception {
+        assertThat(http.ask(member, token, "GET /api/v1/config").toString())
                 .contains("\"value\":\"KEA\",\"source\":\"cluster\"");
     }
 
     /** No rule uses the channel, so its URL is never called. */
-    private static String createChannel(InProcessServerFixture member, String type, String headers) {
+    private static String createChannel(TestServer member, String type, String headers) {
         return member.ask(
                         "POST /api/v1/projects/shop/alerts/channels {\"id\":\"c\",\"type\":\"%s\",\"headers\":%s,\"url\":\"http://127.0.0.1:%d\"}"
                                 .formatted(type, headers, member.httpPort()))
@@ -165,7 +165,7 @@ class ClusterStateTest {
         members.add(start(members.size()));
     }
 
-    private InProcessServerFixture start(int number) throws IOException {
+    private TestServer start(int number) throws IOException {
         Path data = folder.resolve("n" + number);
         boolean spare = number == VOTERS;
         ConfigSource source = new ConfigSource(
@@ -182,32 +182,32 @@ class ClusterStateTest {
                         "cluster.node=n" + number,
                         "cluster.spare=" + spare,
                         "cluster.nodes=" + (spare ? nodes : nodes.subList(0, VOTERS))));
-        return new InProcessServerFixture(_ -> SynapServer.start(source.load()), data);
+        return TestServer.restarting(_ -> SynapServer.start(source.load()), data);
     }
 
     private Path file(int number) {
         return folder.resolve("n" + number + ".yml");
     }
 
-    private InProcessServerFixture leader() {
+    private TestServer leader() {
         Eventually.until(() -> members.stream().anyMatch(ClusterStateTest::leads));
         return members.stream().filter(ClusterStateTest::leads).findFirst().orElseThrow();
     }
 
-    private static FeatureLevel level(InProcessServerFixture member) {
-        return TestServer.node(member.server()).featureLevel();
+    private static FeatureLevel level(TestServer member) {
+        return member.node().featureLevel();
     }
 
-    private static boolean leads(InProcessServerFixture member) {
-        return TestServer.node(member.server()).role() == ReplicationRole.PRIMARY;
+    private static boolean leads(TestServer member) {
+        return member.node().role() == ReplicationRole.PRIMARY;
     }
 
-    private static void assertSetting(InProcessServerFixture member, String name, String value) {
+    private static void assertSetting(TestServer member, String name, String value) {
         assertThat(member.redis("CONFIG", "GET", name)).isEqualTo(List.of(name, value));
     }
 
     private void awaitOnAll(String name, String value) {
-        for (InProcessServerFixture each : members) {
+        for (TestServer each : members) {
             Eventually.untilAskingRarely(() -> List.of(name, value).equals(each.redis("CONFIG", "GET", name)));
         }
     }

@@ -7,7 +7,9 @@ import io.synap.server.TestPorts;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.NodeClock;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -35,7 +37,7 @@ class ClusterTimeTest {
     @TempDir
     Path folder;
 
-    private final List<SynapServer> servers = new ArrayList<>();
+    private final List<TestServer> servers = new ArrayList<>();
 
     @BeforeEach
     void start() throws IOException {
@@ -55,27 +57,28 @@ class ClusterTimeTest {
                             "cluster.enabled=true",
                             "cluster.node=n" + i,
                             "cluster.nodes=" + nodes));
-            servers.add(SynapServer.start(config, Clock.offset(Clock.systemUTC(), APART.multipliedBy(i - 1))));
+            servers.add(TestServer.of(ServerInternals.startWithClock(
+                    config, Clock.offset(Clock.systemUTC(), APART.multipliedBy(i - 1)))));
         }
     }
 
     @AfterEach
     void stop() {
-        servers.forEach(SynapServer::close);
+        servers.forEach(TestServer::close);
     }
 
-    private static NodeClock time(SynapServer server) {
-        return server.storage().node().time();
+    private static NodeClock time(TestServer server) {
+        return server.node().time();
     }
 
-    private boolean leads(SynapServer server) {
-        return server.storage().node().role() == ReplicationRole.PRIMARY;
+    private boolean leads(TestServer server) {
+        return server.node().role() == ReplicationRole.PRIMARY;
     }
 
     /** Waits for a leader whose time the others have taken over. */
-    private SynapServer awaitLeader() {
+    private TestServer awaitLeader() {
         Eventually.until(() -> servers.stream().filter(this::leads).count() == 1);
-        SynapServer leader = servers.stream().filter(this::leads).findFirst().orElseThrow();
+        TestServer leader = servers.stream().filter(this::leads).findFirst().orElseThrow();
         Eventually.until(() -> servers.stream()
                 .allMatch(each -> Math.abs(time(each).now() - time(leader).now()) < 1_000));
         return leader;
@@ -92,7 +95,7 @@ class ClusterTimeTest {
 
     @Test
     void theTimeGoesOnWhoeverLeads() throws Exception {
-        SynapServer leader = awaitLeader();
+        TestServer leader = awaitLeader();
         long written;
         long published;
         long event;
@@ -106,8 +109,8 @@ class ClusterTimeTest {
             event = eventMillis(client);
         }
         for (int change = 0; change < 2; change++) {
-            SynapServer former = leader;
-            try (JsonClient admin = new JsonClient()) {
+            TestServer former = leader;
+            try (TestHttpClient admin = new TestHttpClient()) {
                 int number = servers.indexOf(former);
                 var _ = admin.ask(former, "POST /api/v1/cluster/drain {\"node\":\"n" + number + "\"}");
             }

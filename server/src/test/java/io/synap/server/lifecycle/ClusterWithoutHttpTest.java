@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterWithoutHttpTest {
     private final String nodes = "n0@127.0.0.1:" + TestPorts.free() + ",n1@127.0.0.1:" + TestPorts.free();
 
-    private InProcessServerFixture start(Path folder, String name) throws IOException {
-        return new InProcessServerFixture(
+    private TestServer start(Path folder, String name) throws IOException {
+        return TestServer.restarting(
                 folder.resolve(name),
                 "persistence.segment_bytes=4mb",
                 "http.enabled=false",
@@ -32,11 +33,11 @@ class ClusterWithoutHttpTest {
 
     @Test
     void aFollowerAnswersForItselfAndForwardsSubscriptions(@TempDir Path folder) throws IOException {
-        try (InProcessServerFixture first = start(folder, "n0");
-                InProcessServerFixture second = start(folder, "n1")) {
-            for (InProcessServerFixture member : List.of(first, second)) {
+        try (TestServer first = start(folder, "n0");
+                TestServer second = start(folder, "n1")) {
+            for (TestServer member : List.of(first, second)) {
                 Eventually.untilAskingRarely(() -> "OK".equals(member.redis("SET", "a", "1"))
-                        && TestServer.node(member.server()).featureLevel().allows(FeatureLevel.MEMBER_LINK));
+                        && member.node().featureLevel().allows(FeatureLevel.MEMBER_LINK));
                 try (RespClient client = new RespClient(member.respPort(), 30_000)) {
                     assertThat(client.call("GET", "a")).isEqualTo("1");
                     assertThat(client.call("CONFIG", "GET", "port")).hasToString("[port, " + member.respPort() + "]");

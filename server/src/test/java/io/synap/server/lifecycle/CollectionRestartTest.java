@@ -13,13 +13,13 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.http.SessionTestClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,8 +34,8 @@ class CollectionRestartTest {
         SynapConfig config = config(folder);
         // The second start reads the log, and the third a snapshot.
         for (int start = 1; start <= 3; start++) {
-            SynapServer server = TestServer.start(config);
-            int port = TestServer.httpPort(server);
+            TestServer server = TestServer.start(config);
+            int port = server.httpPort();
             try (SessionTestClient speaker = SessionTestClient.byProtobuf(port, new IdempotencySessionId(1, 1));
                     SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
                 assertThat(speaker.ask(1, 1, TRANSACTION)).contains("[{'length':2,'key':'l'},{'value':1,");
@@ -46,11 +46,8 @@ class CollectionRestartTest {
                                 .toString())
                         .contains("elements=[Text[value=b]]");
                 if (start == 2) {
-                    assertThat(recordsWithReplies(TestServer.log(server))).containsExactly(3, 2);
-                    var _ = Objects.requireNonNull(server.storage().persistence())
-                            .snapshots()
-                            .snapshotNow()
-                            .join();
+                    assertThat(recordsWithReplies(server.log())).containsExactly(3, 2);
+                    var _ = server.persistence().snapshots().snapshotNow().join();
                 }
             } finally {
                 server.close();
@@ -62,7 +59,7 @@ class CollectionRestartTest {
     @Tag("ci")
     void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
         // The script has written, so the stop waits for its timeout.
-        SynapServer server = TestServer.start(
+        TestServer server = TestServer.start(
                 "persistence.dir=" + folder,
                 "persistence.fsync=always",
                 "resp.enabled=false",
@@ -74,12 +71,12 @@ class CollectionRestartTest {
             Thread.ofPlatform().start(() -> {
                 var _ = embedded.command("script.eval", script);
             });
-            Eventually.until(() -> TestServer.node(server)
+            Eventually.until(() -> server.node()
                     .engine()
                     .shard(HashSlots.shardOf(new byte[] {'k'}))
                     .locking()
                     .isHeldLong());
-            assertThat(server.close()).isTrue();
+            assertThat(server.stop()).isTrue();
         } finally {
             server.close();
         }

@@ -13,7 +13,8 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.tracing.RequestTracer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -29,14 +30,14 @@ class CommandPermissionTest {
     private static final List<AccessControl.Rule> NOTHING =
             List.of((command, client) -> new SynapException(ErrorCode.NO_PERMISSION));
 
-    private static SynapServer server;
+    private static TestServer server;
 
     @BeforeAll
     static void start() throws IOException {
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.enabled=false", "http.enabled=false", "resp.port=0"));
-        server = TestServer.start(
-                LoadedConfig.of(config), Clock.systemUTC(), NOTHING, new TracingWiring(RequestTracer.OFF, null));
+        server = TestServer.of(ServerInternals.start(
+                LoadedConfig.of(config), Clock.systemUTC(), NOTHING, new TracingWiring(RequestTracer.OFF, null)));
     }
 
     @AfterAll

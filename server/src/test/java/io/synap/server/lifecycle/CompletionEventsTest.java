@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +25,8 @@ class CompletionEventsTest {
     @TempDir
     Path folder;
 
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private SynapServer server;
+    private final TestHttpClient client = new TestHttpClient();
+    private TestServer server;
 
     @BeforeEach
     void start() throws Exception {
@@ -46,23 +42,16 @@ class CompletionEventsTest {
 
     @AfterEach
     void close() {
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         client.close();
     }
 
     private HttpResponse<String> send(String line, String json, String... headers) throws Exception {
         int space = line.indexOf(' ');
-        int port = TestServer.httpPort(server);
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + port + line.substring(space + 1)))
-                .method(
-                        line.substring(0, space),
-                        json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(json.replace('\'', '"')))
-                .header("content-type", "application/json");
-        if (headers.length > 0) {
-            request.headers(headers);
-        }
-        return client.send(request.build(), BodyHandlers.ofString());
+        return client.send(server.request(line.substring(space + 1))
+                .method(line.substring(0, space), json.replace('\'', '"'))
+                .asJson()
+                .headers(headers));
     }
 
     /** The only event of a room, once it is there. */
@@ -84,7 +73,7 @@ class CompletionEventsTest {
 
     @Test
     void aSubscribersCompletionRoomIsMarkedAndHasNoEffectiveRetention() throws Exception {
-        try (JsonWebSocketClient socket = new JsonWebSocketClient(client, TestServer.httpPort(server), "/ws", null)) {
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(client, server.httpPort(), "/ws", null)) {
             for (String room : List.of("user_events", "request_log")) {
                 socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");
                 assertThat(retention(room)).hasToString(MARKER);

@@ -3,7 +3,8 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -24,7 +25,7 @@ class CutOffMemberAdminTest {
 
     @Test
     void storedAccountsAdministerItOnlyFromItsMachine(@TempDir Path folder) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String member = cluster.followers().getFirst();
             String key = cluster.call(
                             cluster.leader(),
@@ -33,16 +34,16 @@ class CutOffMemberAdminTest {
                     .at("/key/key")
                     .asText();
             cluster.tracker(member).links().fence().join();
-            int port = cluster.member(member).server().respPort();
+            int port = cluster.member(member).respPort();
             assertThat(resp(port, key, "CONFIG GET maxmemory")).contains("maxmemory");
             String withQuorum = resp(port, key, "SENTINEL CKQUORUM mymaster");
 
             cluster.stop(member);
-            InProcessCluster.VOTERS.stream()
+            ThreeVoterCluster.VOTERS.stream()
                     .filter(each -> !each.equals(member))
                     .forEach(cluster::stop);
             cluster.start(member);
-            port = cluster.member(member).server().respPort();
+            port = cluster.member(member).respPort();
             try (Socket monitor = connect(port)) {
                 monitor.getOutputStream().write(("AUTH " + key + "\r\nMONITOR\r\n").getBytes(StandardCharsets.UTF_8));
                 assertThat(monitor.getInputStream().readNBytes(10)).asString().isEqualTo("+OK\r\n+OK\r\n");
@@ -65,7 +66,8 @@ class CutOffMemberAdminTest {
             assertThat(withQuorum).contains("usable Sentinels. Quorum");
             assertThat(resp(port, key, "SENTINEL CKQUORUM other")).contains("No such master");
             assertThat(resp(port, key, "SENTINEL CKQUORUM mymaster")).contains("-NOQUORUM 1 usable");
-            assertThat(resp(port, InProcessCluster.KEY, "CONFIG GET maxmemory")).contains("maxmemory");
+            assertThat(resp(port, ThreeVoterCluster.KEY, "CONFIG GET maxmemory"))
+                    .contains("maxmemory");
             try (RespClient local = new RespClient(port)) {
                 local.call("AUTH", key);
                 assertThat(local.call("CONFIG", "GET", "maxmemory")).asString().contains("maxmemory");

@@ -3,16 +3,16 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,14 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** An operator disconnects clients of each transport from each other one. */
 @Timeout(60)
 class DisconnectTest {
-    private final HttpClient http = HttpClient.newHttpClient();
-    private SynapServer server;
+    private final TestHttpClient http = TestHttpClient.offeringHttp2();
+    private TestServer server;
     private String address;
 
     @BeforeEach
     void start(@TempDir Path data) throws Exception {
         server = TestServer.start("persistence.dir=" + data);
-        address = TestServer.httpAddress(server) + "/api/v1";
+        address = server.httpAddress() + "/api/v1";
     }
 
     @AfterEach
@@ -76,15 +76,13 @@ class DisconnectTest {
 
     @Test
     void theEnvelopeEndsServerSentEvents() throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/pubsub/live?channels=c"))
-                .build();
+        TestRequest request = TestRequest.to("http://" + address + "/pubsub/live?channels=c");
         try (InputStream events =
                 http.send(request, BodyHandlers.ofInputStream()).body()) {
             String id = idOf("\"events\":\"[^\"]*/pubsub/live\"");
-            HttpResponse<String> answer = send(HttpRequest.newBuilder(URI.create("http://" + address + "/command"))
-                    .POST(HttpRequest.BodyPublishers.ofString(
-                            "{\"command\":\"client.kill\",\"request_id\":\"1\",\"payload\":{\"id\":" + id + "}}"))
-                    .header("content-type", "application/json"));
+            HttpResponse<String> answer = http.send(TestRequest.to("http://" + address + "/command")
+                    .post("{\"command\":\"client.kill\",\"request_id\":\"1\",\"payload\":{\"id\":" + id + "}}")
+                    .asJson());
             assertThat(answer.body()).contains("\"disconnected\":true");
             assertThatThrownBy(() -> {
                         while (events.read() >= 0) {
@@ -98,33 +96,24 @@ class DisconnectTest {
 
     @Test
     void aClientThatDisconnectsItselfGetsTheAnswer() throws Exception {
-        try (HttpClient other =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            HttpRequest list = HttpRequest.newBuilder(URI.create("http://" + address + "/clients"))
-                    .build();
-            String own = other.send(list, BodyHandlers.ofString()).body();
+        try (TestHttpClient other = new TestHttpClient()) {
+            TestRequest list = TestRequest.to("http://" + address + "/clients");
+            String own = other.send(list).body();
             Matcher id = Pattern.compile("\"id\":(\\d+)").matcher(own);
             assertThat(id.find()).isTrue();
-            HttpRequest kill = HttpRequest.newBuilder(URI.create("http://" + address + "/clients/" + id.group(1)))
-                    .DELETE()
-                    .build();
-            assertThat(other.send(kill, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
+            TestRequest kill = TestRequest.to("http://" + address + "/clients/" + id.group(1))
+                    .delete();
+            assertThat(other.send(kill).statusCode()).isEqualTo(200);
         }
     }
 
     private HttpResponse<String> delete(String id) throws Exception {
-        return send(HttpRequest.newBuilder(URI.create("http://" + address + "/clients/" + id))
-                .DELETE());
-    }
-
-    private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
-        return http.send(request.build(), BodyHandlers.ofString(StandardCharsets.UTF_8));
+        return http.send(TestRequest.to("http://" + address + "/clients/" + id).delete());
     }
 
     /** The id of the one connection whose description has that. */
     private String idOf(String fact) throws Exception {
-        String all = send(HttpRequest.newBuilder(URI.create("http://" + address + "/clients")))
-                .body();
+        String all = http.send(TestRequest.to("http://" + address + "/clients")).body();
         Matcher found = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher(all);
         assertThat(found.find()).as(all).isTrue();
         return found.group(1);

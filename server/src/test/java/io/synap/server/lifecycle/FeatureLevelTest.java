@@ -8,10 +8,11 @@ import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.control.account.SystemRecordAccountStore;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ class FeatureLevelTest {
     @TempDir
     Path folder;
 
-    private SynapServer start() throws IOException {
+    private TestServer start() throws IOException {
         return TestServer.start("persistence.dir=" + folder);
     }
 
@@ -40,22 +41,22 @@ class FeatureLevelTest {
     @Test
     void aLevelThatIsNotUnderstoodStopsTheServer() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
-        SynapServer server = start();
-        FeatureLevel level = server.storage().node().featureLevel();
+        TestServer server = start();
+        FeatureLevel level = server.node().featureLevel();
         assertThat(level.get()).isEqualTo(1);
         try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000)) {
             client.sadd("s", "a");
         }
         Eventually.until(() -> level.allows(2));
         assertThat(level.get()).isEqualTo(2);
-        new SystemRecordAccountStore(server.storage().node())
+        new SystemRecordAccountStore(server.node())
                 .write("role/r", 0, "{\"grants\":[{\"resource\":\"replay:a\",\"actions\":[\"write\"]}]}")
                 .toCompletableFuture()
                 .join();
         Eventually.until(() -> level.allows(3));
         assertThat(level.allows(FeatureLevel.SHARED_STATE)).isFalse();
         level.raise(FeatureLevel.MAX + 1);
-        Eventually.until(server::failed);
+        Eventually.until(server.instance()::failed);
         server.close();
         assertRefused();
         // A copy of the data may lack the file.
@@ -67,10 +68,10 @@ class FeatureLevelTest {
     @Test
     void aGroupThatContinuesItsReceiptsRaisesTheLevel() throws IOException, InterruptedException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
-        SynapServer server = start();
+        TestServer server = start();
         try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000);
-                HttpClient http = HttpClient.newHttpClient()) {
-            FeatureLevel level = server.storage().node().featureLevel();
+                TestHttpClient http = new TestHttpClient()) {
+            FeatureLevel level = server.node().featureLevel();
             client.xadd("room", StreamEntryID.NEW_ENTRY, Map.of("data", "a"));
             for (int round = 0; round < 2; round++) {
                 client.xgroupCreate("room", "group", new StreamEntryID(), false);
@@ -86,11 +87,8 @@ class FeatureLevelTest {
             Eventually.until(() -> level.allows(2));
             assertThat(level.get()).isEqualTo(2);
 
-            URI group =
-                    URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/api/v1/streams/room/groups/group");
-            HttpRequest create = HttpRequest.newBuilder(group)
-                    .PUT(HttpRequest.BodyPublishers.ofString("{}"))
-                    .build();
+            URI group = URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1/streams/room/groups/group");
+            TestRequest create = TestRequest.to(group).put("{}");
             assertThat(http.send(create, HttpResponse.BodyHandlers.discarding()).statusCode())
                     .isEqualTo(201);
             Eventually.until(() -> level.allows(FeatureLevel.CONTINUED_DELIVERIES));

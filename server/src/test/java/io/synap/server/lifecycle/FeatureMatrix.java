@@ -5,7 +5,9 @@ import static java.util.stream.Collectors.joining;
 import io.synap.server.lifecycle.MatrixRow.Column;
 import io.synap.server.lifecycle.MatrixRow.Part;
 import io.synap.server.process.ServerProcess;
-import java.net.http.HttpClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -24,8 +26,7 @@ final class FeatureMatrix implements AutoCloseable {
     private final Column column;
     private final List<MatrixRowRunner> rows = new CopyOnWriteArrayList<>();
     private final List<AssertionError> failures = new CopyOnWriteArrayList<>();
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
 
     interface Action {
         void apply(MatrixRowRunner row) throws Exception;
@@ -41,10 +42,10 @@ final class FeatureMatrix implements AutoCloseable {
 
     /** An administrator's client. */
     MatrixClient client(int httpPort, int respPort) {
-        return new MatrixClient(http, httpPort, respPort, InProcessCluster.KEY);
+        return new MatrixClient(http, httpPort, respPort, ThreeVoterCluster.KEY);
     }
 
-    MatrixClient client(InProcessServerFixture server) {
+    MatrixClient client(TestServer server) {
         return client(server.httpPort(), server.respPort());
     }
 

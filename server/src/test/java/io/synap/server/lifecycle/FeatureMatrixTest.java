@@ -10,13 +10,15 @@ import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.lifecycle.MatrixRow.Column;
 import io.synap.server.lifecycle.MatrixRow.Part;
 import io.synap.server.process.ClusterProcesses;
 import io.synap.server.process.ServerProcess;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +55,7 @@ class FeatureMatrixTest {
 
     @BeforeEach
     void writeSecrets() throws IOException {
-        Files.writeString(folder.resolve("key"), InProcessCluster.KEY);
+        Files.writeString(folder.resolve("key"), ThreeVoterCluster.KEY);
         Files.writeString(folder.resolve("secret"), "the secret of a primary and its replicas");
     }
 
@@ -83,22 +85,22 @@ class FeatureMatrixTest {
     @Test
     void restart() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.RESTART)) {
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.create(matrix.client(server));
             }
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.assertResumes("from the log", matrix.client(server));
                 matrix.client(server).succeed("SAVE");
             }
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.assertResumes("from a snapshot", matrix.client(server));
                 matrix.use(matrix.client(server));
             }
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.assertResumes("from both", matrix.client(server));
                 matrix.delete(matrix.client(server));
             }
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.concurrently("after the deletion", row -> row.assertUnchanged(matrix.client(server)));
             }
         }
@@ -121,7 +123,7 @@ class FeatureMatrixTest {
 
     private void restore(String... settings) throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.BACKUP)) {
-            try (InProcessServerFixture server = start("data")) {
+            try (TestServer server = start("data")) {
                 matrix.create(matrix.client(server));
                 matrix.client(server).succeed("POST /api/v1/backups?name=all");
             }
@@ -131,7 +133,7 @@ class FeatureMatrixTest {
                     new DiskFileStore(),
                     Clock.systemUTC(),
                     new Random(1));
-            try (InProcessServerFixture server = start("restored", settings)) {
+            try (TestServer server = start("restored", settings)) {
                 MatrixClient client = matrix.client(server);
                 client.awaitReply("ROLE", "master");
                 matrix.assertResumes("restored", client);
@@ -147,15 +149,15 @@ class FeatureMatrixTest {
         String secret = "replication.secret_file=" + folder.resolve("secret");
         String tokens = "auth.token_secret_file=" + folder.resolve("secret");
         try (FeatureMatrix matrix = new FeatureMatrix(Column.REPLICA);
-                InProcessServerFixture primary = start("primary", secret, tokens)) {
+                TestServer primary = start("primary", secret, tokens)) {
             MatrixClient first = matrix.client(primary);
             matrix.create(first);
             String address = "127.0.0.1:" + first.succeed("replication.info {}").path("port");
-            try (InProcessServerFixture replica = start("replica", secret, tokens, "replication.follow=" + address)) {
+            try (TestServer replica = start("replica", secret, tokens, "replication.follow=" + address)) {
                 MatrixClient second = matrix.client(replica);
                 second.awaitReply("replication.info {}", "streaming");
                 matrix.use(first);
-                primary.server().close();
+                primary.instance().close();
                 second.succeed("replication.promote {}");
                 matrix.assertResumes("promoted", second);
                 matrix.delete(second);
@@ -167,7 +169,7 @@ class FeatureMatrixTest {
     @Tag("nightly")
     void leadershipTransfer() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.FAILOVER);
-                InProcessCluster cluster = new InProcessCluster(folder, NOTIFICATIONS)) {
+                ThreeVoterCluster cluster = new ThreeVoterCluster(folder, NOTIFICATIONS)) {
             String first = cluster.leader();
             Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.MAX));
             String survivor = cluster.followers().getFirst();
@@ -230,14 +232,14 @@ class FeatureMatrixTest {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.MIGRATION);
                 TwoGroupCluster groups =
                         new TwoGroupCluster(folder, NOTIFICATIONS, "auth.admin_key_file=" + folder.resolve("key"))) {
-            groups.authorize("Bearer " + InProcessCluster.KEY);
+            groups.authorize("Bearer " + ThreeVoterCluster.KEY);
             groups.join();
             MatrixClient first =
-                    matrix.client(groups.httpPort(1), groups.server(1).respPort());
+                    matrix.client(groups.httpPort(1), groups.member(1).respPort());
             matrix.create(first);
 
             MatrixClient target =
-                    matrix.client(groups.httpPort(2), groups.server(2).respPort());
+                    matrix.client(groups.httpPort(2), groups.member(2).respPort());
             matrix.concurrently("copy of the accounts", row -> row.own(target).awaitReply("PING", "PONG"));
             moveAllShards(first, 2);
             matrix.concurrently("in the second group", row -> row.assertUnchanged(first));
@@ -246,7 +248,7 @@ class FeatureMatrixTest {
             groups.awaitLeader(2);
             groups.awaitKnown();
             MatrixClient second =
-                    matrix.client(groups.httpPort(2), groups.server(2).respPort());
+                    matrix.client(groups.httpPort(2), groups.member(2).respPort());
             matrix.assertResumes("after a restart of the second group", second);
             matrix.use(first);
 
@@ -267,7 +269,7 @@ class FeatureMatrixTest {
     @Tag("nightly")
     void fullMemory() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.MEMORY);
-                InProcessServerFixture server = start("data", "memory.max=64mb")) {
+                TestServer server = start("data", "memory.max=64mb")) {
             MatrixClient client = matrix.client(server);
             matrix.create(client);
             client.succeed("SETRANGE filler 17000000 x");
@@ -295,8 +297,8 @@ class FeatureMatrixTest {
             matrix.assertContinues("with free memory", client);
             fillMemory(client);
             long used = usedMemory(client);
-            server.server().close();
-            try (InProcessServerFixture restarted = start("data", "memory.max=" + used)) {
+            server.instance().close();
+            try (TestServer restarted = start("data", "memory.max=" + used)) {
                 MatrixClient next = matrix.client(restarted);
                 matrix.concurrently("after a restart", row -> row.assertUnchanged(next));
                 matrix.inTurn("delete", row -> {
@@ -320,7 +322,7 @@ class FeatureMatrixTest {
     @Tag("nightly")
     void eviction() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.EVICTION);
-                InProcessServerFixture server = start("data", "memory.max=32mb", "memory.policy=allkeys-lru")) {
+                TestServer server = start("data", "memory.max=32mb", "memory.policy=allkeys-lru")) {
             MatrixClient client = matrix.client(server);
             matrix.create(client);
             for (int i = 0; i < 200; i++) {
@@ -349,7 +351,7 @@ class FeatureMatrixTest {
     @Test
     void grantsOnAnotherName() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.GRANT);
-                InProcessServerFixture server = start("data")) {
+                TestServer server = start("data")) {
             MatrixClient client = matrix.client(server);
             matrix.create(client);
             matrix.concurrently("refusals", row -> {
@@ -368,9 +370,9 @@ class FeatureMatrixTest {
         }
     }
 
-    private InProcessServerFixture start(String data, String... more) throws IOException {
+    private TestServer start(String data, String... more) throws IOException {
         Stream<String> settings = Stream.of(NOTIFICATIONS, "auth.admin_key_file=" + folder.resolve("key"));
-        return new InProcessServerFixture(
+        return TestServer.restarting(
                 folder.resolve(data), Stream.concat(settings, Stream.of(more)).toArray(String[]::new));
     }
 }

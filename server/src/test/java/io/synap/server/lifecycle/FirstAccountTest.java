@@ -3,11 +3,12 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -19,12 +20,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class FirstAccountTest {
     private final CompletableFuture<Boolean> mayReply = new CompletableFuture<>();
-    private SynapServer server;
+    private TestServer server;
 
     @BeforeEach
     void start() throws IOException {
         server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
-        TestServer.node(server).records().onChange(_ -> {
+        server.node().records().onChange(_ -> {
             if (server.accounts().exist()) {
                 var _ = mayReply.orTimeout(30, TimeUnit.SECONDS).join();
             }
@@ -34,14 +35,14 @@ final class FirstAccountTest {
     @AfterEach
     void stop() {
         mayReply.complete(true);
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
     }
 
     @Test
     void overAWebSocket() throws InterruptedException {
-        try (HttpClient http = HttpClient.newHttpClient();
-                JsonWebSocketClient creator = new JsonWebSocketClient(http, TestServer.httpPort(server), "/ws", null);
-                JsonWebSocketClient other = new JsonWebSocketClient(http, TestServer.httpPort(server), "/ws", null)) {
+        try (TestHttpClient http = new TestHttpClient();
+                JsonWebSocketClient creator = new JsonWebSocketClient(http, server.httpPort(), "/ws", null);
+                JsonWebSocketClient other = new JsonWebSocketClient(http, server.httpPort(), "/ws", null)) {
             creator.send("user.create", "{'username':'root','password':'a-long-password','is_admin':true}");
 
             // The same check of permissions has then seen the creator.

@@ -3,8 +3,9 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,11 +20,11 @@ class FollowerReplyMemoryTest {
 
     @Test
     void aSlowClientOfAFollowerCausesBackpressureThere(@TempDir Path folder) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder, "websocket.buffers_bytes_max=1mb");
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder, "websocket.buffers_bytes_max=1mb");
                 RespClient redis =
                         new RespClient(cluster.member(cluster.leader()).respPort(), 30_000)) {
             String follower = cluster.followers().getFirst();
-            redis.call("AUTH", InProcessCluster.KEY);
+            redis.call("AUTH", ThreeVoterCluster.KEY);
             for (int i = 0; i < 12; i++) {
                 redis.call("RPUSH", "large", "x".repeat(1 << 20));
             }
@@ -42,7 +43,7 @@ class FollowerReplyMemoryTest {
                     .isEqualTo("OVERLOADED");
             assertThat(other.ask("list.range", READ.replace("large", "small")).toString())
                     .contains("item");
-            InProcessCluster.succeeded(slow.next());
+            ThreeVoterCluster.succeeded(slow.next());
             assertThat(other.ask("list.lpop", "{'key':'small'}").toString()).contains("item");
             cluster.closeClients();
         }

@@ -24,6 +24,7 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,10 +59,10 @@ final class ForeignSpareTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void itNeitherVotesNorServesReads(boolean formerClusterRuns) throws IOException {
-        try (InProcessServerFixture present = start("b", false, leader)) {
-            try (InProcessServerFixture former = start("a", false, formerLeader)) {
+        try (TestServer present = start("b", false, leader)) {
+            try (TestServer former = start("a", false, formerLeader)) {
                 write(former, 2_000, "former");
-                try (InProcessServerFixture copy = start("s", true, formerLeader, spare)) {
+                try (TestServer copy = start("s", true, formerLeader, spare)) {
                     copy.awaitCopyOf(former);
                 }
                 write(present, 1, "present");
@@ -77,23 +78,23 @@ final class ForeignSpareTest {
 
     @Test
     void itDoesNotPassForAVoterWhileThereIsNoLeader() throws IOException {
-        try (InProcessServerFixture former = start("a", false, formerLeader)) {
+        try (TestServer former = start("a", false, formerLeader)) {
             write(former, 2_000, "former");
-            try (InProcessServerFixture copy = start("s", true, formerLeader, spare)) {
+            try (TestServer copy = start("s", true, formerLeader, spare)) {
                 copy.awaitCopyOf(former);
             }
         }
-        try (InProcessServerFixture present = start("b", false, leader)) {
+        try (TestServer present = start("b", false, leader)) {
             write(present, 1, "present");
-            SynapServer led = present.server();
-            try (InProcessServerFixture _ = start(folder.resolve("own"), "s", false, leader, spare)) {
+            SynapServer led = present.instance();
+            try (TestServer _ = start(folder.resolve("own"), "s", false, leader, spare)) {
                 awaitVote(folder.resolve("own"));
             }
             // It loads its data again when it steps down, and does not answer meanwhile.
-            Eventually.until(() -> !present.server().equals(led));
+            Eventually.until(() -> !present.instance().equals(led));
             assertThat(status().leader()).isEmpty();
             assertThat(RaftNode.hasRaftLog(
-                            Objects.requireNonNull(present.server().storage().source()), group().id()))
+                            Objects.requireNonNull(present.storage().source()), group().id()))
                     .as("a voter could return from a full sync")
                     .isTrue();
             Logger logger =
@@ -110,9 +111,8 @@ final class ForeignSpareTest {
             counter.start();
             logger.addAppender(counter);
             logger.setLevel(Level.DEBUG);
-            try (InProcessServerFixture moved = start("s", false, leader, spare)) {
-                BooleanSupplier hasEnded =
-                        () -> moved.server().storage().following().isPrimary();
+            try (TestServer moved = start("s", false, leader, spare)) {
+                BooleanSupplier hasEnded = () -> moved.storage().following().isPrimary();
                 Eventually.until(() -> polls.get() >= 5 || hasEnded.getAsBoolean());
                 assertThat(hasEnded.getAsBoolean())
                         .as("it has ended its full sync, to vote")
@@ -127,16 +127,16 @@ final class ForeignSpareTest {
     /** A directory is in this state from the end of a full sync until its server has joined. */
     @Test
     void aDirectoryWithoutItsRaftLogGetsAFullSyncBeforeItVotes() throws IOException {
-        try (InProcessServerFixture present = start("b", false, leader)) {
+        try (TestServer present = start("b", false, leader)) {
             write(present, 1, "present");
-            try (InProcessServerFixture former = start(folder.resolve("s"), "a", false, formerLeader)) {
+            try (TestServer former = start(folder.resolve("s"), "a", false, formerLeader)) {
                 write(former, 2_000, "former");
             }
             Files.move(folder.resolve("s/consensus"), folder.resolve("consensus"));
-            try (InProcessServerFixture moved = start("s", false, leader, spare)) {
+            try (TestServer moved = start("s", false, leader, spare)) {
                 awaitVote(folder.resolve("s"));
                 group().transferLeadership("b", 0);
-                Eventually.until(() -> moved.server().storage().node().role() == ReplicationRole.PRIMARY);
+                Eventually.until(() -> moved.node().role() == ReplicationRole.PRIMARY);
                 assertThat(moved.redis("GET", "key0")).isEqualTo("present");
             }
         }
@@ -144,27 +144,27 @@ final class ForeignSpareTest {
 
     @Test
     void aFullSyncThatOutlastsARecoveryEndsAtAnIndexOfTheRecoveredCluster() throws IOException {
-        try (InProcessServerFixture former = start("b", false, leader)) {
+        try (TestServer former = start("b", false, leader)) {
             for (int i = 0; i < 300; i++) {
                 write(former, 1, "former");
             }
-            try (InProcessServerFixture copy = start("s", true, leader, spare)) {
+            try (TestServer copy = start("s", true, leader, spare)) {
                 copy.awaitCopyOf(former);
             }
         }
-        try (InProcessServerFixture former = startWithoutReplication()) {
+        try (TestServer former = startWithoutReplication()) {
             write(former, 1, "missed");
         }
-        try (InProcessServerFixture joiner = start("s", false, leader, spare)) {
+        try (TestServer joiner = start("s", false, leader, spare)) {
             // The joiner learns an applied index, and cannot catch up to it.
-            try (InProcessServerFixture former = startWithoutReplication()) {
+            try (TestServer former = startWithoutReplication()) {
                 write(former, 1, "missed");
                 Eventually.holds(() -> !group().spares("b").isEmpty());
             }
             recover(folder.resolve("b"));
-            try (InProcessServerFixture recovered = start("b", false, leader)) {
+            try (TestServer recovered = start("b", false, leader)) {
                 write(recovered, 1, "present");
-                Eventually.until(() -> joiner.server().storage().following().isPrimary());
+                Eventually.until(() -> joiner.storage().following().isPrimary());
                 AppliedIndex applied = group().fetchStatus("b").appliedIndex();
                 assertThat(storedIndex("s"))
                         .isLessThanOrEqualTo(Objects.requireNonNull(applied).index());
@@ -175,13 +175,13 @@ final class ForeignSpareTest {
 
     @Test
     void aVoterKeepsItsAppliedIndexIfTheOnlyOtherMemberHasAnEarlierOne() throws IOException {
-        try (InProcessServerFixture first = start("b", false, leader)) {
+        try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }
         byte[] checkpoint = Files.readAllBytes(folder.resolve("b/AGREED"));
-        try (InProcessServerFixture first = start("b", false, leader)) {
+        try (TestServer first = start("b", false, leader)) {
             write(first, 1, "late");
-            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+            try (TestServer _ = start("s", false, leader, spare)) {
                 awaitVote(folder.resolve("s"));
             }
         }
@@ -189,12 +189,12 @@ final class ForeignSpareTest {
         Files.write(folder.resolve("b/AGREED"), checkpoint);
         long own = storedIndex("s");
         assertThat(own).isGreaterThan(storedIndex("b"));
-        try (InProcessServerFixture _ = start("b", false, leader)) {
+        try (TestServer _ = start("b", false, leader)) {
             String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
             ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
             following.write(new DiskFileStore(), folder.resolve("s"));
-            try (InProcessServerFixture voter = start("s", false, leader, spare)) {
-                Eventually.until(() -> voter.server().storage().following().isPrimary());
+            try (TestServer voter = start("s", false, leader, spare)) {
+                Eventually.until(() -> voter.storage().following().isPrimary());
                 assertThat(storedIndex("s")).isGreaterThanOrEqualTo(own);
             }
         }
@@ -202,13 +202,13 @@ final class ForeignSpareTest {
 
     @Test
     void aDivergedVoterWaitsIfItsRaftLogBeginsAfterTheIndexOfItsSource() throws IOException {
-        try (InProcessServerFixture first = start("b", false, leader)) {
+        try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }
         byte[] checkpoint = Files.readAllBytes(folder.resolve("b/AGREED"));
-        try (InProcessServerFixture first = start("b", false, leader)) {
+        try (TestServer first = start("b", false, leader)) {
             write(first, 1, "late");
-            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+            try (TestServer _ = start("s", false, leader, spare)) {
                 awaitVote(folder.resolve("s"));
             }
         }
@@ -220,11 +220,11 @@ final class ForeignSpareTest {
         Logger logger = (Logger) LoggerFactory.getLogger(MemberFullSync.class);
         AtomicBoolean hasWarned = new AtomicBoolean();
         AppenderBase<ILoggingEvent> warnings = watch(logger, "entries that it had applied", hasWarned);
-        try (InProcessServerFixture _ = start("b", false, leader)) {
+        try (TestServer _ = start("b", false, leader)) {
             String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
             ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
             FullSyncReceiver.quarantine(files, folder.resolve("s"), following, Clock.systemUTC());
-            try (InProcessServerFixture _ = start("s", false, leader, spare)) {
+            try (TestServer _ = start("s", false, leader, spare)) {
                 Eventually.holds(() -> hasWarned.get() || storedIndex("s") != own);
                 assertThat(storedIndex("s")).isEqualTo(own);
             }
@@ -250,8 +250,8 @@ final class ForeignSpareTest {
         return Long.parseLong(line.substring("index ".length()));
     }
 
-    private InProcessServerFixture startWithoutReplication() throws IOException {
-        return new InProcessServerFixture(
+    private TestServer startWithoutReplication() throws IOException {
+        return TestServer.restarting(
                 folder.resolve("b"),
                 "replication.enabled=false",
                 "cluster.enabled=true",
@@ -288,18 +288,17 @@ final class ForeignSpareTest {
         Eventually.until(() -> status().member("s").isPresent() && !Files.exists(data.resolve("JOINING")));
     }
 
-    private void assertNoVote(InProcessServerFixture present) throws IOException {
+    private void assertNoVote(TestServer present) throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger(MemberFullSync.class);
         AtomicBoolean hasWarned = new AtomicBoolean();
         AppenderBase<ILoggingEvent> warnings = watch(logger, "from another cluster", hasWarned);
-        try (InProcessServerFixture moved = start("s", false, leader, spare)) {
+        try (TestServer moved = start("s", false, leader, spare)) {
             // This takes several polls of the leader, each of which can promote the spare.
             Eventually.until(hasWarned::get);
-            assertThat(Objects.requireNonNull(moved.server().storage().node().leadership())
-                            .hasLeaderContact())
+            assertThat(Objects.requireNonNull(moved.node().leadership()).hasLeaderContact())
                     .as("it may serve local reads")
                     .isFalse();
-            assertThat(moved.server().storage().following().isPrimary())
+            assertThat(moved.storage().following().isPrimary())
                     .as("it has ended its full sync, to vote")
                     .isFalse();
             assertThat(present.redis("GET", "key0")).isEqualTo("present");
@@ -308,13 +307,12 @@ final class ForeignSpareTest {
         }
     }
 
-    private InProcessServerFixture start(String name, boolean isSpare, String... nodes) throws IOException {
+    private TestServer start(String name, boolean isSpare, String... nodes) throws IOException {
         return start(folder.resolve(name), name, isSpare, nodes);
     }
 
-    private static InProcessServerFixture start(Path data, String name, boolean isSpare, String... nodes)
-            throws IOException {
-        return new InProcessServerFixture(
+    private static TestServer start(Path data, String name, boolean isSpare, String... nodes) throws IOException {
+        return TestServer.restarting(
                 data,
                 "cluster.enabled=true",
                 "cluster.spare=" + isSpare,
@@ -322,8 +320,8 @@ final class ForeignSpareTest {
                 "cluster.nodes=[" + String.join(",", nodes) + "]");
     }
 
-    private static void write(InProcessServerFixture member, int keys, String value) {
-        Eventually.until(() -> member.server().storage().node().role() == ReplicationRole.PRIMARY);
+    private static void write(TestServer member, int keys, String value) {
+        Eventually.until(() -> member.node().role() == ReplicationRole.PRIMARY);
         String[] command = IntStream.range(0, keys)
                 .mapToObj(i -> " key" + i + " " + value)
                 .reduce("MSET", String::concat)

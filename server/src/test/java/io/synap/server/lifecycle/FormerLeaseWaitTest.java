@@ -3,11 +3,11 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -24,16 +24,15 @@ class FormerLeaseWaitTest {
 
     @Test
     void electedMemberServesOnlyAfterTheFormerLease(@TempDir Path folder) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String leader = cluster.leader();
             List<String> followers = cluster.followers();
             for (String each : followers) {
-                lengthenLease(cluster.member(each).server());
+                lengthenLease(cluster.member(each).instance());
             }
             long begin = System.nanoTime();
 
-            Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog())
-                    .stepDown(new IOException("a test"));
+            cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
             Eventually.until(cluster.node(leader)::isBehindLeader);
             cluster.stop(leader);
             Eventually.until(() ->

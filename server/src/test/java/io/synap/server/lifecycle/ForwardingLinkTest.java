@@ -1,15 +1,16 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.KEY;
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.topology.MemberLinks.Event;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,14 +44,14 @@ class ForwardingLinkTest {
     private static final String GRANTS = "'permissions':[{'resource':'kv:*','actions':['read','write']},"
             + "{'resource':'queue:*','actions':['read','write']}]";
 
-    private static InProcessCluster cluster;
+    private static ThreeVoterCluster cluster;
 
     private String leader;
     private String follower;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(
+        cluster = new ThreeVoterCluster(
                 folder,
                 "cluster.reads=member",
                 "scripts.time_millis_max=13000",

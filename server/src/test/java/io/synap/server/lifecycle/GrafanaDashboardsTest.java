@@ -11,12 +11,13 @@ import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.extension.logs.FakeAiProvider;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.nio.file.Files;
@@ -77,11 +78,11 @@ class GrafanaDashboardsTest {
     @TempDir
     static Path folder;
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static SynapServer server;
-    private static JsonClient client;
-    private static InProcessServerFixture replica;
-    private static InProcessServerFixture member;
+    private static final TestHttpClient HTTP = new TestHttpClient();
+    private static TestServer server;
+    private static TestHttpClient client;
+    private static TestServer replica;
+    private static TestServer member;
 
     @BeforeAll
     @Timeout(value = 120, unit = TimeUnit.SECONDS)
@@ -96,18 +97,18 @@ class GrafanaDashboardsTest {
                 "tls.resp=true",
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"));
-        client = new JsonClient();
+        client = new TestHttpClient();
         for (String use : USES) {
             assertThat(client.ask(server, use).path("http_status").asInt())
                     .as(use)
                     .isZero();
         }
         int port = client.ask(server, "GET /api/v1/replication").path("port").asInt();
-        replica = new InProcessServerFixture(folder.resolve("replica"), "replication.follow=127.0.0.1:" + port);
+        replica = TestServer.restarting(folder.resolve("replica"), "replication.follow=127.0.0.1:" + port);
         port = TestPorts.free();
-        member = new InProcessServerFixture(
+        member = TestServer.restarting(
                 folder.resolve("member"), "cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:" + port + "]");
-        String address = TestServer.httpAddress(server);
+        String address = server.httpAddress();
         HTTP.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://" + address + "/ws"), new WebSocket.Listener() {})
                 .get()
@@ -115,10 +116,7 @@ class GrafanaDashboardsTest {
                 .get();
         // The subscriptions last until the client is closed.
         for (String feed : List.of("/api/v1/streams/r/events/live", "/api/v1/pubsub/live?channels=c")) {
-            HTTP.send(
-                    HttpRequest.newBuilder(URI.create("http://" + address + feed))
-                            .build(),
-                    BodyHandlers.ofInputStream());
+            HTTP.send(TestRequest.to("http://" + address + feed), BodyHandlers.ofInputStream());
         }
         client.ask(server, "POST /api/v1/channels/c/messages {\"payload\": \"m\"}");
         // Pauses are counted from the first scrape on.
@@ -301,7 +299,7 @@ class GrafanaDashboardsTest {
     @Tag("nightly")
     void prometheusScrapesTheServerAndAnswersEveryQuery() throws Exception {
         assumeInstalled("prometheus");
-        String target = TestServer.httpAddress(server);
+        String target = server.httpAddress();
         Path config = Files.writeString(
                 folder.resolve("prometheus.yml"),
                 Files.readString(GRAFANA.resolve("prometheus/prometheus.yml"))
@@ -335,7 +333,7 @@ class GrafanaDashboardsTest {
     /** The answer of Prometheus; empty before it listens. */
     private static String query(String address, String query) {
         URI uri = URI.create("http://" + address + "/api/v1/query?query=" + URLEncoder.encode(query, UTF_8));
-        return HTTP.sendAsync(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
+        return HTTP.sendAsync(TestRequest.to(uri))
                 .handle((reply, failure) -> failure == null ? reply.body() : "")
                 .join();
     }

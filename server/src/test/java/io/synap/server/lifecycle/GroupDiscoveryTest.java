@@ -16,6 +16,7 @@ import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -42,11 +43,11 @@ class GroupDiscoveryTest {
 
     private final InMemoryGrid grid = new InMemoryGrid();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
-    private final List<InProcessServerFixture> servers = new CopyOnWriteArrayList<>();
+    private final List<TestServer> servers = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void close() {
-        servers.forEach(InProcessServerFixture::close);
+        servers.forEach(TestServer::close);
         grid.close();
     }
 
@@ -54,12 +55,11 @@ class GroupDiscoveryTest {
         return addresses.computeIfAbsent(name, _ -> "127.0.0.1:" + TestPorts.free());
     }
 
-    private InProcessServerFixture start(String name, String... settings) {
+    private TestServer start(String name, String... settings) {
         List<String> all = new ArrayList<>(List.of(grid.settings(settings)));
         all.addAll(List.of("cluster.enabled=true", "cluster.node=" + name, "grid.raft_address=" + address(name)));
         try {
-            InProcessServerFixture server =
-                    new InProcessServerFixture(grid::start, folder.resolve(name), all.toArray(String[]::new));
+            TestServer server = TestServer.restarting(grid::start, folder.resolve(name), all.toArray(String[]::new));
             servers.add(server);
             return server;
         } catch (IOException failed) {
@@ -67,12 +67,12 @@ class GroupDiscoveryTest {
         }
     }
 
-    private InProcessServerFixture bootstrap(String name, String... settings) {
-        InProcessServerFixture server = start(
+    private TestServer bootstrap(String name, String... settings) {
+        TestServer server = start(
                 name,
                 Stream.concat(Stream.of(settings), Stream.of("cluster.nodes=[" + name + "@" + address(name) + "]"))
                         .toArray(String[]::new));
-        Eventually.until(() -> server.server().storage().node().featureLevel().allows(FeatureLevel.MAX));
+        Eventually.until(() -> server.node().featureLevel().allows(FeatureLevel.MAX));
         return server;
     }
 
@@ -99,7 +99,7 @@ class GroupDiscoveryTest {
         }
     }
 
-    private static void awaitRole(InProcessServerFixture asked, String name, String role) {
+    private static void awaitRole(TestServer asked, String name, String role) {
         Eventually.untilAskingRarely(() -> asked.ask("GET /api/v1/cluster")
                 .path("members")
                 .valueStream()
@@ -110,15 +110,15 @@ class GroupDiscoveryTest {
 
     @Test
     void aSpareJoinsAndRestartsWithoutTheGrid() {
-        InProcessServerFixture first = bootstrap("n1");
+        TestServer first = bootstrap("n1");
         assertThat(first.redis("SET", "key", "before")).isEqualTo("OK");
 
-        InProcessServerFixture spare = start("a1", "cluster.spare=true");
+        TestServer spare = start("a1", "cluster.spare=true");
         awaitRole(first, "a1", "spare");
         spare.close();
         grid.stop();
         assertThat(first.redis("SET", "key", "after")).isEqualTo("OK");
-        InProcessServerFixture restarted = start("a1", "cluster.spare=true");
+        TestServer restarted = start("a1", "cluster.spare=true");
 
         restarted.awaitCopyOf(first);
         restarted.close();
@@ -129,7 +129,7 @@ class GroupDiscoveryTest {
 
     @Test
     void threeNodesWithANewNameBecomeAGroupWhichAFourthJoins() {
-        InProcessServerFixture first = bootstrap("n1");
+        TestServer first = bootstrap("n1");
 
         Stream.of("m1", "m2", "m3")
                 .map(name ->
@@ -137,10 +137,10 @@ class GroupDiscoveryTest {
                 .toList()
                 .forEach(CompletableFuture::join);
 
-        Eventually.until(() -> first.server().storage().node().groups().leader(2) != null);
+        Eventually.until(() -> first.node().groups().leader(2) != null);
         GroupDiscovery fourth = candidate("m4", "east");
         Eventually.untilAskingRarely(() -> outcome(fourth).equals("joins [m1, m2, m3, m4]"));
-        assertThat(first.server().storage().node().groups().others()).containsExactly(2);
+        assertThat(first.node().groups().others()).containsExactly(2);
     }
 
     @Test
@@ -166,18 +166,17 @@ class GroupDiscoveryTest {
 
     @Test
     void aFoundedGroupServesNobodyUntilItIsAddedAndItsRemovalFreesTheName() throws IOException {
-        InProcessServerFixture first = bootstrap("n1");
+        TestServer first = bootstrap("n1");
         grid.stop();
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
-        InProcessServerFixture founder = start("m1", "grid.group=east");
-        Eventually.until(() -> founder.server().storage().node().featureLevel().allows(FeatureLevel.MAX));
+        TestServer founder = start("m1", "grid.group=east");
+        Eventually.until(() -> founder.node().featureLevel().allows(FeatureLevel.MAX));
 
         assertThat(founder.ask("GET /health/ready").path("http_status").asInt()).isEqualTo(503);
         assertThat(String.valueOf(founder.redis("SET", "key", "lost"))).contains("has not been added");
         grid.merge();
 
-        Eventually.until(() ->
-                ShardGroupNameClient.isRegistered(founder.server().storage().node()));
+        Eventually.until(() -> ShardGroupNameClient.isRegistered(founder.node()));
         Eventually.until(
                 () -> founder.ask("GET /health/ready").path("status").asText().equals("ready"));
         Eventually.until(() -> !Objects.requireNonNull(read("m1")).bootstraps());
@@ -186,7 +185,7 @@ class GroupDiscoveryTest {
         assertThat(outcome(candidate("m2", "east"))).contains("the cluster has no group east");
     }
 
-    private List<InProcessServerFixture> startFounders(String... names) {
+    private List<TestServer> startFounders(String... names) {
         List<String> listed =
                 Stream.of(names).map(name -> name + "@" + address(name)).toList();
         return Stream.of(names)
@@ -194,14 +193,14 @@ class GroupDiscoveryTest {
                 .toList();
     }
 
-    private static void awaitWrite(InProcessServerFixture server, String value) {
+    private static void awaitWrite(TestServer server, String value) {
         Eventually.untilAskingRarely(() -> "OK".equals(server.redis("SET", "key", value)));
     }
 
     @Test
     @Tag("nightly")
     void emptyFoundersJoinTheClusterOfANodeThatTheirListLacks() {
-        InProcessServerFixture survivor = bootstrap("s1");
+        TestServer survivor = bootstrap("s1");
 
         awaitWrite(startFounders("f1", "f2").getFirst(), "through a founder");
 
@@ -223,27 +222,27 @@ class GroupDiscoveryTest {
     void aListedGroupWithANameServesNobodyUntilItIsAdded() {
         bootstrap("n1");
         grid.stop();
-        InProcessServerFixture founder = bootstrap("m1", "grid.group=east");
+        TestServer founder = bootstrap("m1", "grid.group=east");
         assertThat(String.valueOf(founder.redis("SET", "key", "lost"))).contains("has not been added");
 
         founder.close();
-        InProcessServerFixture restarted = bootstrap("m1", "grid.group=east");
+        TestServer restarted = bootstrap("m1", "grid.group=east");
         assertThat(String.valueOf(restarted.redis("SET", "key", "lost"))).contains("has not been added");
         grid.merge();
 
         Eventually.untilAskingRarely(
                 () -> String.valueOf(restarted.redis("SET", "key", "kept")).contains("MOVED"));
-        Eventually.until(() -> restarted.server().storage().node().groups().self() == 2);
+        Eventually.until(() -> restarted.node().groups().self() == 2);
     }
 
     @Test
     void anExistingClusterKeepsServingUnderAnyName() throws IOException {
-        InProcessServerFixture withoutGrid = bootstrap("m1", "grid.enabled=false");
+        TestServer withoutGrid = bootstrap("m1", "grid.enabled=false");
         assertThat(withoutGrid.redis("SET", "key", "before")).isEqualTo("OK");
         assertThat(withoutGrid.redis("DEL", "key")).isEqualTo(1L);
         withoutGrid.close();
 
-        InProcessServerFixture emptied = bootstrap("m1", "grid.group=east");
+        TestServer emptied = bootstrap("m1", "grid.group=east");
         awaitWrite(emptied, "after");
         emptied.close();
 
@@ -256,10 +255,10 @@ class GroupDiscoveryTest {
     @Test
     void aGroupThatIsNotAddedRefusesAnEmbeddedClient() throws IOException {
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
-        InProcessServerFixture founder = start("m1", "grid.group=east");
-        Eventually.until(() -> founder.server().storage().node().featureLevel().allows(FeatureLevel.MAX));
+        TestServer founder = start("m1", "grid.group=east");
+        Eventually.until(() -> founder.node().featureLevel().allows(FeatureLevel.MAX));
 
-        try (SynapClient client = SynapClient.over(founder.server().transport(), new ClientOptions())) {
+        try (SynapClient client = SynapClient.over(founder.transport(), new ClientOptions())) {
             assertThatThrownBy(() ->
                             client.kv().set("key", "lost").toCompletableFuture().join())
                     .hasMessageContaining("has not been added");
@@ -269,12 +268,11 @@ class GroupDiscoveryTest {
     @Test
     @Tag("nightly")
     void aNameIsNotFreeWhileTheRemovalOfItsGroupCanBeRolledBack() {
-        InProcessServerFixture first = bootstrap("n1");
-        InProcessServerFixture east = bootstrap("m1", "grid.group=east");
-        Eventually.until(
-                () -> ShardGroupNameClient.isRegistered(east.server().storage().node()));
+        TestServer first = bootstrap("n1");
+        TestServer east = bootstrap("m1", "grid.group=east");
+        Eventually.until(() -> ShardGroupNameClient.isRegistered(east.node()));
         GroupDiscovery applicant = candidate("m2", "east");
-        DataNode node = first.server().storage().node();
+        DataNode node = first.node();
         CompletableFuture<String> whileUnlisted = new CompletableFuture<>();
         // The removal waits for the listeners of its write.
         node.records().onChange(_ -> {

@@ -13,7 +13,8 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.data.topic.TopicService;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -44,7 +45,7 @@ class GroupRecoveryTest {
     }
 
     private void survives(boolean snapshot) throws Exception {
-        SynapServer server = SynapServer.start(config());
+        TestServer server = TestServer.of(SynapServer.start(config()));
         ExclusiveGroupState before;
         try (RespClient client = new RespClient(server.respPort())) {
             TopicService commands = commands(server);
@@ -63,7 +64,7 @@ class GroupRecoveryTest {
         Files.deleteIfExists(folder.resolve("data").resolve(PersistedClock.NAME));
         Clock later = Clock.offset(Clock.systemUTC(), Duration.ofMillis(2 * SESSION_MILLIS));
         long started = later.millis();
-        SynapServer again = SynapServer.start(config(), later);
+        TestServer again = TestServer.of(ServerInternals.startWithClock(config(), later));
         try {
             TopicService commands = commands(again);
             ExclusiveGroupState after = commands.groups().get(GROUP);
@@ -84,7 +85,7 @@ class GroupRecoveryTest {
     void aRoomThatIsDeletedAsAKeyTakesItsGroupsAlongForGood() throws Exception {
         Bytes room = Bytes.utf8("ledger");
         Bytes other = Bytes.utf8("kept");
-        SynapServer server = SynapServer.start(config());
+        TestServer server = TestServer.of(SynapServer.start(config()));
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XADD", "ledger", "*", "n", "1");
             client.call("XADD", "kept", "*", "n", "1");
@@ -97,7 +98,7 @@ class GroupRecoveryTest {
         } finally {
             server.close();
         }
-        SynapServer again = SynapServer.start(config());
+        TestServer again = TestServer.of(SynapServer.start(config()));
         try {
             TopicService commands = commands(again);
             assertThat(commands.find(room)).isNull();
@@ -108,8 +109,8 @@ class GroupRecoveryTest {
         }
     }
 
-    private static TopicService commands(SynapServer server) {
-        return new TopicService(server.storage().node().newAccess(), TopicLimits.DEFAULTS);
+    private static TopicService commands(TestServer server) {
+        return new TopicService(server.node().newAccess(), TopicLimits.DEFAULTS);
     }
 
     private SynapConfig config() {

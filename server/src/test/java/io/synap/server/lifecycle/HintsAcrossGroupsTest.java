@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
-import io.synap.server.cluster.sharding.TwoGroupCluster;
+import io.synap.server.testkit.ThreeVoterCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HintsAcrossGroupsTest {
     private static final String TOPIC = "group-revision";
-    private static final String ADMIN = "Bearer " + InProcessCluster.KEY;
+    private static final String ADMIN = "Bearer " + ThreeVoterCluster.KEY;
     private static final String ACCOUNTS = "compare accounts";
 
     /** The last hint of group 1 that the observer has received. */
@@ -38,7 +39,7 @@ class HintsAcrossGroupsTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        Path key = Files.writeString(folder.resolve("key"), InProcessCluster.KEY);
+        Path key = Files.writeString(folder.resolve("key"), ThreeVoterCluster.KEY);
         grid = new InMemoryGrid();
         observer = grid.join(new GridNode("observer", "observers", "127.0.0.1:1"));
         var _ = observer.consume(TOPIC, (_, hint) -> {
@@ -95,7 +96,7 @@ class HintsAcrossGroupsTest {
         String credential = "Bearer " + key.getString("key");
         Eventually.until(() -> accepts(credential));
         awaitNoPolls();
-        grid.split(node -> groups.member(1).endsWith("@" + node.address()));
+        grid.split(node -> groups.nodeEntry(1).endsWith("@" + node.address()));
         byte[] outdated = Objects.requireNonNull(LAST_HINT.get());
         long notifications = traffic(2).rpcs("group changed");
 

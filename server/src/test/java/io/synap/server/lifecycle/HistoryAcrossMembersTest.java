@@ -1,14 +1,16 @@
 package io.synap.server.lifecycle;
 
 import static io.synap.server.data.stream.UncachedHistoryServer.value;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.stream.UncachedHistoryServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,13 +24,13 @@ class HistoryAcrossMembersTest {
 
     @Test
     void followerServesItsOwnHistoryAndThatOfAnotherGroup(@TempDir Path folder) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder);
-                InProcessServerFixture other = cluster.addGroupWith("orders/1")) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
+                TestServer other = cluster.addGroupWith("orders/1")) {
             String follower = cluster.followers().getFirst();
             JsonWebSocketClient requests = cluster.socket(follower, "/ws");
             succeeded(requests.ask(
                     "topic.create", "{'topic':'orders','num_partitions':2,'retention':{'memory_bytes':1}}"));
-            DataNode remote = TestServer.node(other.server());
+            DataNode remote = other.node();
             fill(cluster.member(cluster.leader()), "orders/0");
             fill(other, "orders/1");
             UncachedHistoryServer.dropCache(cluster.node(follower));
@@ -60,14 +62,14 @@ class HistoryAcrossMembersTest {
         }
     }
 
-    private static RespClient connect(InProcessServerFixture member) throws IOException {
+    private static RespClient connect(TestServer member) throws IOException {
         RespClient client = new RespClient(member.respPort());
-        assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+        assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
         return client;
     }
 
-    private static void fill(InProcessServerFixture leader, String room) throws Exception {
-        DataNode node = TestServer.node(leader.server());
+    private static void fill(TestServer leader, String room) throws Exception {
+        DataNode node = leader.node();
         UncachedHistoryServer.dropCache(node);
         try (RespClient writer = connect(leader)) {
             UncachedHistoryServer.append(writer, room, 0, EVENTS);

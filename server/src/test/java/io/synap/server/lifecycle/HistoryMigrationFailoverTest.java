@@ -6,8 +6,10 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.protocol.tiering.RunId;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.MigrationProbe;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -26,16 +28,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 class HistoryMigrationFailoverTest {
     private static final String ROOM = "orders";
-    private static final int SHARD = ShardGroupCluster.shardOf(ROOM);
+    private static final int SHARD = TestCluster.shardOf(ROOM);
     private static final int EVENTS = 8;
 
-    private InProcessCluster target;
-    private InProcessServerFixture source;
+    private ThreeVoterCluster target;
+    private TestServer source;
     private List<RunId> files;
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        target = new InProcessCluster(folder);
+        target = new ThreeVoterCluster(folder);
         String leader = target.leader();
         Eventually.until(() -> target.node(leader).featureLevel().allows(FeatureLevel.MAX));
         source = target.addGroupWith(ROOM);
@@ -46,7 +48,7 @@ class HistoryMigrationFailoverTest {
         }
         assertThat(request("PUT", "/streams/orders", "{'retention':{'memory_bytes':1}}"))
                 .startsWith("20");
-        MigrationProbe sealed = new MigrationProbe(source.server());
+        MigrationProbe sealed = new MigrationProbe(source);
         Eventually.until(() -> !sealed.stored().isEmpty());
         files = sealed.stored();
     }
@@ -86,12 +88,12 @@ class HistoryMigrationFailoverTest {
         });
         assertThat(move()).startsWith("409");
         AtomicInteger chunks = new AtomicInteger();
-        for (String each : InProcessCluster.VOTERS) {
+        for (String each : ThreeVoterCluster.VOTERS) {
             probe(each).snapshotTwice();
         }
         target.transferTo(target.followers().getFirst());
         Eventually.until(() -> !target.leader().equals(leader));
-        InProcessCluster.VOTERS.forEach(each -> probe(each).beforeFileChunk(chunks::incrementAndGet));
+        ThreeVoterCluster.VOTERS.forEach(each -> probe(each).beforeFileChunk(chunks::incrementAndGet));
 
         assertThat(move()).startsWith("200");
 
@@ -136,15 +138,11 @@ class HistoryMigrationFailoverTest {
     }
 
     private State sourceState() {
-        return TestServer.node(source.server())
-                .engine()
-                .shard(SHARD)
-                .placement()
-                .state();
+        return source.node().engine().shard(SHARD).placement().state();
     }
 
     private MigrationProbe probe(String member) {
-        return new MigrationProbe(target.member(member).server());
+        return new MigrationProbe(target.member(member));
     }
 
     private static String value(int number) {

@@ -10,6 +10,7 @@ import io.synap.server.TestPorts;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ final class LeaderlessFullSyncTest {
     @TempDir
     Path folder;
 
-    private final Map<String, InProcessServerFixture> running = new HashMap<>();
+    private final Map<String, TestServer> running = new HashMap<>();
     private String nodes = "";
 
     @AfterEach
@@ -99,10 +100,10 @@ final class LeaderlessFullSyncTest {
     }
 
     private void replicate(String value) {
-        InProcessServerFixture leader = awaitLeader();
+        TestServer leader = awaitLeader();
         assertThat(leader.redis("SET", "key", value)).isEqualTo("OK");
         ShardSequenceVector written = node(leader).sequences();
-        for (InProcessServerFixture each : running.values()) {
+        for (TestServer each : running.values()) {
             Eventually.until(() -> written.isWithin(node(each).sequences()));
         }
     }
@@ -111,7 +112,7 @@ final class LeaderlessFullSyncTest {
         Stream<String> cluster =
                 Stream.of("cluster.enabled=true", "cluster.node=" + name, "cluster.nodes=[" + nodes + "]");
         String[] settings = Stream.concat(cluster, Stream.of(more)).toArray(String[]::new);
-        running.put(name, new InProcessServerFixture(folder.resolve(name), settings));
+        running.put(name, TestServer.restarting(folder.resolve(name), settings));
     }
 
     private void stop(List<String> names) throws IOException {
@@ -120,16 +121,16 @@ final class LeaderlessFullSyncTest {
         }
     }
 
-    private InProcessServerFixture awaitLeader() {
-        List<InProcessServerFixture> members = List.copyOf(running.values());
+    private TestServer awaitLeader() {
+        List<TestServer> members = List.copyOf(running.values());
         AtomicInteger turn = new AtomicInteger();
         Eventually.until(
                 () -> node(members.get(turn.incrementAndGet() % members.size())).role() == ReplicationRole.PRIMARY);
         return members.get(turn.get() % members.size());
     }
 
-    private static DataNode node(InProcessServerFixture member) {
-        return member.server().storage().node();
+    private static DataNode node(TestServer member) {
+        return member.node();
     }
 
     private static void copy(Path from, Path to) throws IOException {

@@ -7,11 +7,12 @@ import io.synap.server.TestPorts;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class LeadershipTransferTest {
     private static final String KEY = "key-of-the-administrator";
     private static final List<String> VOTERS = List.of("n1", "n2", "n3");
     private static final List<String> NODES = new ArrayList<>();
-    private static final Map<String, InProcessServerFixture> MEMBERS = new TreeMap<>();
+    private static final Map<String, TestServer> MEMBERS = new TreeMap<>();
 
     @TempDir
     static Path folder;
@@ -57,7 +58,7 @@ class LeadershipTransferTest {
 
     @AfterAll
     static void stop() {
-        MEMBERS.values().forEach(InProcessServerFixture::close);
+        MEMBERS.values().forEach(TestServer::close);
     }
 
     private static void addAddress(String name) throws IOException {
@@ -67,7 +68,7 @@ class LeadershipTransferTest {
     private static void start(String name) throws IOException {
         MEMBERS.put(
                 name,
-                new InProcessServerFixture(
+                TestServer.restarting(
                         folder.resolve(name),
                         "auth.admin_key_file=" + folder.resolve("key"),
                         "memory.max=64mb",
@@ -78,12 +79,12 @@ class LeadershipTransferTest {
                         "cluster.nodes=" + NODES));
     }
 
-    private static InProcessServerFixture member(String name) {
+    private static TestServer member(String name) {
         return Objects.requireNonNull(MEMBERS.get(name));
     }
 
     private static DataNode node(String name) {
-        return member(name).server().storage().node();
+        return member(name).node();
     }
 
     private static Optional<String> leader() {
@@ -116,16 +117,9 @@ class LeadershipTransferTest {
     /** Returns the status and the body. */
     private static String post(String action, String json) throws Exception {
         URI route = URI.create("http://" + member("n1").httpAddress() + "/api/v1/cluster/" + action);
-        try (HttpClient client =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            HttpResponse<String> response = client.send(
-                    HttpRequest.newBuilder(route)
-                            .header("Authorization", "Bearer " + KEY)
-                            .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
-                            .build(),
-                    HttpResponse.BodyHandlers.ofString());
-            return response.statusCode() + " " + response.body();
-        }
+        HttpResponse<String> response =
+                TestHttpClient.sendOnce(TestRequest.to(route).bearer(KEY).post(json.replace('\'', '"')));
+        return response.statusCode() + " " + response.body();
     }
 
     @Test
@@ -219,16 +213,16 @@ class LeadershipTransferTest {
     @Order(6)
     void replicaNeedsASecretAndASpareDoesNot() throws Exception {
         String leader = awaitLeader();
-        try (InProcessServerFixture replica = new InProcessServerFixture(
+        try (TestServer replica = TestServer.restarting(
                 folder.resolve("replica"), "replication.follow=127.0.0.1:" + call(leader, "REPLCONF SYNAP-PORT"))) {
             Eventually.untilAskingRarely(
                     () -> replica.ask("GET /api/v1/replication").toString().matches(".*(secret|streaming).*"));
-            assertThat(replica.server().storage().node().sequences().total()).isZero();
+            assertThat(replica.node().sequences().total()).isZero();
         }
         long committed = node(leader).sequences().total();
         addAddress("spare");
         start("spare");
-        Eventually.untilAskingRarely(() -> member("spare").server().storage().operations() >= committed);
+        Eventually.untilAskingRarely(() -> member("spare").storage().operations() >= committed);
     }
 
     @Test

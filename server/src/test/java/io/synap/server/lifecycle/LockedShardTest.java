@@ -20,12 +20,12 @@ import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionReplacement;
 import io.synap.server.data.kv.KvService;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +46,7 @@ class LockedShardTest {
     private static final int SHARD = HashSlots.shardOf("held".getBytes(StandardCharsets.UTF_8));
     private static final String HELD = "%7Bheld%7D";
 
-    private static InProcessServerFixture server;
+    private static TestServer server;
     private static DataNode node;
 
     /** Increments {held}n when it begins and when it ends. */
@@ -78,9 +78,9 @@ class LockedShardTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = new InProcessServerFixture(
+        server = TestServer.restarting(
                 folder, "server.event_loops=1", "limits.command_batch_max=2000", "persistence.segment_bytes=4mb");
-        node = TestServer.node(server.server());
+        node = server.node();
     }
 
     @AfterAll
@@ -216,9 +216,8 @@ class LockedShardTest {
     void subscriptionThatAwaitsTheFirstAnalysisOutlastsTheLimit() throws Exception {
         server.ask("POST /api/v1/projects {\"id\":\"p\"}");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/analyses/stream");
-        try (HttpClient http = HttpClient.newHttpClient();
-                Stream<String> events = http.send(HttpRequest.newBuilder(live).build(), BodyHandlers.ofLines())
-                        .body()) {
+        try (TestHttpClient http = new TestHttpClient();
+                Stream<String> events = http.lines(TestRequest.to(live))) {
             try (Hold _ = new Hold(0, HashSlots.shardOf("logs".getBytes(StandardCharsets.UTF_8)))) {
                 // The subscription looks for its room four times a second.
                 long deadline = System.nanoTime() + 600_000_000;
@@ -234,9 +233,8 @@ class LockedShardTest {
     void blockedClientsAndSubscriptionsOutlastTheLimit() throws Exception {
         server.redis("XADD", "{held}room", "1-1", "data", "before");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/streams/" + HELD + "room/events/live");
-        try (HttpClient http = HttpClient.newHttpClient();
-                Stream<String> events = http.send(HttpRequest.newBuilder(live).build(), BodyHandlers.ofLines())
-                        .body();
+        try (TestHttpClient http = new TestHttpClient();
+                Stream<String> events = http.lines(TestRequest.to(live));
                 RespClient read = sent("XREAD", "BLOCK", "0", "STREAMS", "{held}room", "1-1")) {
             Eventually.until(() -> node.waiters().count(SHARD) == 2);
             try (Hold hold = new Hold(0)) {

@@ -7,6 +7,7 @@ import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -22,8 +23,8 @@ class LogLifecycleTest {
     Path folder;
 
     /** Without a command, which would start the analysis. */
-    private static void awaitProcessed(SynapServer server, long lines) {
-        LogAnalysisCounters counters = TestServer.logs(server).counters();
+    private static void awaitProcessed(TestServer server, long lines) {
+        LogAnalysisCounters counters = server.extensions().counters();
         Eventually.until(() -> counters.processed.sum() == lines);
     }
 
@@ -36,7 +37,7 @@ class LogLifecycleTest {
         try (LogServerFixture first = start("data", "logs.worker_threads=0")) {
             assertThat(first.get("/api/v1/streams").status()).isEqualTo(200);
             assertThat(first.get("/shared/x").code()).isEqualTo("SHARE_NOT_FOUND");
-            assertThat(TestServer.logs(first.server()).isUsed()).isFalse();
+            assertThat(first.extensions().isUsed()).isFalse();
 
             var _ = first.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             var _ = first.post(LINES, "one\ntwo\n").ok();
@@ -50,8 +51,7 @@ class LogLifecycleTest {
     void aReplicaReadsAndTakesOverWhenItIsPromoted() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no write waits for replicas");
         try (LogServerFixture primary = start("primary", "logs.worker_threads=0");
-                InProcessServerFixture replica =
-                        new InProcessServerFixture(folder.resolve("replica"), "resp.enabled=false")) {
+                TestServer replica = TestServer.restarting(folder.resolve("replica"), "resp.enabled=false")) {
             int port = primary.get("/api/v1/replication").ok().path("port").asInt();
             var _ = primary.post("/api/v1/projects", "{\"id\":\"a\"}").ok();
             assertThat(primary.post(LINES + "?replicas=1&replicas_timeout_ms=1", "one\n")
@@ -73,7 +73,7 @@ class LogLifecycleTest {
 
             var _ = replica.ask("POST /api/v1/replication/promote");
 
-            awaitProcessed(replica.server(), 2);
+            awaitProcessed(replica, 2);
         }
     }
 
@@ -83,7 +83,7 @@ class LogLifecycleTest {
             assertThat(server.get("/api/v1/projects").toString())
                     .startsWith("501")
                     .contains("logs.enabled");
-            assertThat(TestServer.logs(server.server()).isUsed()).isFalse();
+            assertThat(server.extensions().isUsed()).isFalse();
         }
     }
 }

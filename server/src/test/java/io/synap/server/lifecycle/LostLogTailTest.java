@@ -10,7 +10,9 @@ import io.synap.client.live.LiveItems;
 import io.synap.client.room.From;
 import io.synap.client.room.RoomItem;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +36,7 @@ class LostLogTailTest {
     @TempDir
     Path folder;
 
-    private final JsonClient client = new JsonClient();
+    private final TestHttpClient client = new TestHttpClient();
 
     @AfterEach
     void close() {
@@ -43,7 +45,7 @@ class LostLogTailTest {
 
     @Test
     void nothingThatWasLostIsNamedAgain() throws Exception {
-        SynapServer server = start("before");
+        TestServer server = start("before");
         Map<String, String> lost;
         try {
             prepare(server);
@@ -52,7 +54,7 @@ class LostLogTailTest {
         } finally {
             server.close();
         }
-        SynapServer again = start("after");
+        TestServer again = start("after");
         try {
             Map<String, String> given = work(again, "new");
             lost.forEach((what, name) -> assertThat(given.get(what)).as(what).isNotEqualTo(name));
@@ -75,14 +77,14 @@ class LostLogTailTest {
     }
 
     /** A cursor of a lost event is told so, although the room has grown beyond it. */
-    private static void followFrom(SynapServer server, String cursor) {
+    private static void followFrom(TestServer server, String cursor) {
         try (SynapClient synap = SynapClient.over(server.transport(), new ClientOptions());
                 LiveItems<RoomItem<String>> items = Live.items(synap.rooms().follow("orders", From.cursor(cursor)))) {
             assertThat(items.poll(SOON)).get().isInstanceOf(RoomItem.NotRecovered.class);
         }
     }
 
-    private void prepare(SynapServer server) throws Exception {
+    private void prepare(TestServer server) throws Exception {
         must(server, "PUT /api/v1/queues/jobs {}");
         must(server, "POST /api/v1/queues/jobs/messages {'payload':'first'}");
         must(server, "PUT /api/v1/streams/orders {}");
@@ -92,7 +94,7 @@ class LostLogTailTest {
     }
 
     /** Does a little in each family; returns what it was given. */
-    private Map<String, String> work(SynapServer server, String what) throws Exception {
+    private Map<String, String> work(TestServer server, String what) throws Exception {
         Map<String, String> given = new LinkedHashMap<>();
         given.put("version", text(must(server, "PUT /api/v1/kv/key {'value':'%s'}".formatted(what)), "version"));
         given.put(
@@ -128,13 +130,13 @@ class LostLogTailTest {
         return answer.get(field).asText();
     }
 
-    private JsonNode must(SynapServer server, String request) throws Exception {
+    private JsonNode must(TestServer server, String request) throws Exception {
         JsonNode answer = client.ask(server, request.replace('\'', '"'));
         assertThat(answer.has("http_status")).as("%s: %s", request, answer).isFalse();
         return answer;
     }
 
-    private void copyWhatIsSynced(SynapServer server) throws IOException {
+    private void copyWhatIsSynced(TestServer server) throws IOException {
         try (RespClient resp = new RespClient(server.respPort())) {
             resp.call("SET", "synced", "1");
             assertThat(resp.call("WAITAOF", "1", "0", "20000")).isEqualTo(List.of(1L, 0L));
@@ -148,14 +150,14 @@ class LostLogTailTest {
         }
     }
 
-    private SynapServer start(String data) throws IOException {
-        return SynapServer.start(SynapConfig.load(
+    private TestServer start(String data) throws IOException {
+        return TestServer.of(SynapServer.start(SynapConfig.load(
                 null,
                 Map.of(),
                 List.of(
                         "persistence.dir=" + folder.resolve(data),
                         "persistence.segment_bytes=4mb",
                         "http.port=0",
-                        "resp.port=0")));
+                        "resp.port=0"))));
     }
 }

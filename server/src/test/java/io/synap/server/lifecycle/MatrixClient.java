@@ -7,18 +7,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.regex.Pattern;
 
 /** Sends the requests of {@code feature-matrix.txt} to one server, with one API key. Thread-safe. */
-record MatrixClient(HttpClient http, int httpPort, int respPort, String key) {
+record MatrixClient(TestHttpClient http, int httpPort, int respPort, String key) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|\\S++");
 
@@ -91,13 +90,8 @@ record MatrixClient(HttpClient http, int httpPort, int respPort, String key) {
     }
 
     private JsonNode route(String method, String path, String body) throws IOException, InterruptedException {
-        HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
-                        .header("Authorization", "Bearer " + key)
-                        .header("Content-Type", "application/json")
-                        .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response =
+                http.send(TestRequest.to(httpPort, path).bearer(key).asJson().method(method, body.replace('\'', '"')));
         if (response.statusCode() >= 400 || response.body().startsWith("{\"success\":false")) {
             return refusal(response.body());
         }

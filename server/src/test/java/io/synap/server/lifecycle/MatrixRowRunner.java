@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.lifecycle.MatrixRow.Part;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class MatrixRowRunner implements AutoCloseable {
     private final Map<String, String> variables = new HashMap<>(Map.of("pad", "0123456789".repeat(1600)));
     private List<String> state = List.of();
     private @Nullable JsonWebSocketClient socket;
-    private String key = InProcessCluster.KEY;
+    private String key = ThreeVoterCluster.KEY;
     private int published;
     private int received;
     private volatile String activity = "";
@@ -60,7 +61,7 @@ final class MatrixRowRunner implements AutoCloseable {
 
     /** Replaces the administrator's key with that of the row. */
     MatrixClient own(MatrixClient client) {
-        return client.key().equals(InProcessCluster.KEY) ? client.with(key) : client;
+        return client.key().equals(ThreeVoterCluster.KEY) ? client.with(key) : client;
     }
 
     /** Executes a part, and remembers the state after it. */

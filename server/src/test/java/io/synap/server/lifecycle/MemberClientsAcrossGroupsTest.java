@@ -1,14 +1,16 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.FaultProxy;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,15 +27,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MemberClientsAcrossGroupsTest {
-    private static InProcessCluster cluster;
-    private static InProcessServerFixture other;
+    private static ThreeVoterCluster cluster;
+    private static TestServer other;
 
     @TempDir
     static Path folder;
 
     @BeforeAll
     static void start() throws IOException {
-        cluster = new InProcessCluster(folder);
+        cluster = new ThreeVoterCluster(folder);
         other = cluster.addGroupWith("far");
     }
 
@@ -92,7 +94,7 @@ class MemberClientsAcrossGroupsTest {
     @Test
     void roomSubscriptionsOutliveTheLeadersOfBothGroups() throws Exception {
         List<JsonWebSocketClient> sockets = new ArrayList<>();
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             sockets.add(cluster.socketAfter(
                     member, "/ws", "stream.subscribe", "{'room':'{far}room','create':true,'from':'first'}"));
         }
@@ -107,11 +109,11 @@ class MemberClientsAcrossGroupsTest {
     @Test
     void channelMessagesOfAnotherGroupReachEachMemberOnce() throws Exception {
         List<JsonWebSocketClient> sockets = new ArrayList<>();
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             sockets.add(cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'channels':['news']}"));
         }
         try (RespClient publisher = new RespClient(other.respPort(), 30_000)) {
-            assertThat(publisher.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            assertThat(publisher.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
             for (String text : List.of("first", "second")) {
                 assertThat(publisher.call("PUBLISH", "news", text)).isInstanceOf(Long.class);
                 for (JsonWebSocketClient each : sockets) {

@@ -1,19 +1,20 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.KEY;
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.Shard;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLinks.Event;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MemberClientsTest {
     private static final String OPTED_IN = "/ws?leader_lost=reply";
     private static final String PAGE = "https://shop.example";
-    private static InProcessCluster cluster;
+    private static ThreeVoterCluster cluster;
 
     private final String session = UUID.randomUUID().toString().replace("-", "");
     private String leader;
@@ -55,7 +55,7 @@ class MemberClientsTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(
+        cluster = new ThreeVoterCluster(
                 folder,
                 "cluster.reads=member",
                 "auth.audit_room=audit",
@@ -105,7 +105,7 @@ class MemberClientsTest {
     /** Runs the action while the follower applies nothing, until so many requests wait for a fence. */
     private void whileFollowerLags(int fences, Runnable action) {
         long before = count(Event.FENCE);
-        Shard shard = cluster.node(follower).engine().shard(TwoGroupCluster.shardOf("lag"));
+        Shard shard = cluster.node(follower).engine().shard(TestCluster.shardOf("lag"));
         shard.lock();
         try {
             call("kv.incr", "{'key':'lag'}");
@@ -283,7 +283,7 @@ class MemberClientsTest {
 
     @Test
     void handoverKeepsTheSubscriptionsOfAllMembers() throws Exception {
-        List<MemberSubscribers> all = subscribersOn(InProcessCluster.VOTERS, "handover");
+        List<MemberSubscribers> all = subscribersOn(ThreeVoterCluster.VOTERS, "handover");
         for (String next : List.of(follower, leader)) {
             cluster.transferTo(next);
             allReceive(all, "led by " + next);
@@ -293,7 +293,7 @@ class MemberClientsTest {
     @Test
     void handoverExecutesEachWriteOnceAndInOrderWithoutNumbers() throws Exception {
         Map<String, JsonWebSocketClient> writers = new TreeMap<>();
-        InProcessCluster.VOTERS.forEach(member -> writers.put(member, cluster.socket(member, "/ws")));
+        ThreeVoterCluster.VOTERS.forEach(member -> writers.put(member, cluster.socket(member, "/ws")));
         List<CompletableFuture<HttpResponse<String>>> polls = new ArrayList<>();
         call("queue.create", "{'queue':'polled'}");
         writers.keySet()
@@ -302,7 +302,7 @@ class MemberClientsTest {
                         "POST",
                         "/command",
                         "{'command':'queue.receive','payload':{'queue':'polled','consumer':'me','wait_ms':60000}}")));
-        Eventually.until(() -> cluster.node(leader).waiters().count(TwoGroupCluster.shardOf("polled")) >= polls.size());
+        Eventually.until(() -> cluster.node(leader).waiters().count(TestCluster.shardOf("polled")) >= polls.size());
         CompletableFuture<Void> transfer = new CompletableFuture<>();
         int window = 20;
         for (int sent = 0, after = 0; after < 2 * window; sent++, after += transfer.isDone() ? 1 : 0) {
@@ -344,7 +344,7 @@ class MemberClientsTest {
     void handoverFailsAnOpenTransactionAndKeepsItsConnection() throws Exception {
         List<JsonWebSocketClient> queueing = new ArrayList<>();
         String step = "{'client_id':'%d','key':'atomic'}";
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             String payload = step.formatted(queueing.size());
             queueing.add(cluster.socketAfter(member, "/ws", "transaction.multi", payload));
             succeeded(queueing.getLast().ask("kv.incr", payload));
@@ -429,8 +429,7 @@ class MemberClientsTest {
     void subscriptionsOnFollowersOutliveTheLeader() throws Exception {
         List<MemberSubscribers> all = subscribersOn(cluster.followers(), "failover");
         DataNode former = cluster.node(leader);
-        Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog())
-                .stepDown(new IOException("a test"));
+        cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
         Eventually.until(former::isBehindLeader);
         allReceive(all, "after the failover");
     }
@@ -444,8 +443,8 @@ class MemberClientsTest {
         Eventually.until(() -> cluster.tracker("spare").hasLeaderContact());
         findRoles();
         List<MemberSubscribers> all = subscribersOn(List.of("spare"), "on");
-        String copied = cluster.member("spare").server().storage().following().primary();
-        String source = InProcessCluster.VOTERS.stream()
+        String copied = cluster.member("spare").storage().following().primary();
+        String source = ThreeVoterCluster.VOTERS.stream()
                 .filter(name -> cluster.request(name, "GET", "/replication", "")
                         .join()
                         .body()
@@ -471,8 +470,7 @@ class MemberClientsTest {
         JsonWebSocketClient socket = cluster.byPath(follower, "/ws/streams/alone?create=true");
         var events = cluster.eventLines(follower, "/streams/alone/events", KEY);
         cluster.stop(cluster.followers().getLast());
-        Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog())
-                .stepDown(new IOException("a test"));
+        cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
         cluster.stop(leader);
 
         assertThatThrownBy(() -> cluster.socket(follower, "/ws")).hasMessageContaining("WebSocketHandshakeException");

@@ -11,11 +11,11 @@ import io.synap.server.TestPorts;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -45,7 +45,7 @@ final class MemberDivergenceTest {
     @TempDir
     Path folder;
 
-    private final Map<String, InProcessServerFixture> servers = new ConcurrentHashMap<>();
+    private final Map<String, TestServer> servers = new ConcurrentHashMap<>();
     /** What each server has loaded last. */
     private final Map<String, NodeStorage> loaded = new ConcurrentHashMap<>();
 
@@ -57,7 +57,7 @@ final class MemberDivergenceTest {
         for (String name : NAMES) {
             servers.put(
                     name,
-                    new InProcessServerFixture(
+                    TestServer.restarting(
                             this::start,
                             folder.resolve(name),
                             "cluster.enabled=true",
@@ -81,14 +81,14 @@ final class MemberDivergenceTest {
 
     @AfterEach
     void stop() {
-        servers.values().forEach(InProcessServerFixture::close);
+        servers.values().forEach(TestServer::close);
     }
 
     private NodeStorage storage(String name) {
         return Objects.requireNonNull(loaded.get(name));
     }
 
-    private InProcessServerFixture server(String name) {
+    private TestServer server(String name) {
         return Objects.requireNonNull(servers.get(name));
     }
 
@@ -139,10 +139,9 @@ final class MemberDivergenceTest {
 
     /** How often a member has told the leader that its data differs. */
     private int reports(String leader, String member) {
-        try (HttpClient client = HttpClient.newHttpClient()) {
+        try (TestHttpClient client = new TestHttpClient()) {
             URI metrics = URI.create("http://" + server(leader).httpAddress() + "/metrics");
-            return client.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofLines())
-                    .body()
+            return client.lines(TestRequest.to(metrics))
                     .filter(each -> each.startsWith("synap_cluster_differences_total{member=\"" + member))
                     .mapToInt(each -> (int) Double.parseDouble(each.substring(each.indexOf(' ') + 1)))
                     .sum();

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,12 +8,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.Shard;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.process.FaultProxy;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -47,14 +48,14 @@ class MemberFailoverTest {
     /** Copying this many members takes longer than a drain needs to stop the writes. */
     private static final int LARGE = 400_000;
 
-    private static InProcessCluster cluster;
+    private static ThreeVoterCluster cluster;
 
     private String leader;
     private String follower;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        cluster = new InProcessCluster(folder);
+        cluster = new ThreeVoterCluster(folder);
     }
 
     @AfterAll
@@ -76,7 +77,7 @@ class MemberFailoverTest {
     @Test
     void consumerByPathKeepsItsRemainingCredit() throws Exception {
         List<JsonWebSocketClient> consumers = new ArrayList<>();
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             cluster.call(leader, "queue.create", "{'queue':'" + member + "'}");
             consumers.add(cluster.byPath(member, "/ws/queues/" + member + "?credit=2&consumer=me&no_ack=true&batch=1"));
             cluster.call(leader, "queue.publish", "{'queue':'" + member + "','payload':'first'}");
@@ -85,7 +86,7 @@ class MemberFailoverTest {
 
         cluster.transferTo(follower);
 
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             cluster.call(
                     follower,
                     "queue.mpublish",
@@ -125,7 +126,7 @@ class MemberFailoverTest {
         String login = "{'user':'leaver','password':'a long password'}";
         JsonWebSocketClient leaver = cluster.socketAfter(follower, "/ws", "connection.auth", login);
         JsonWebSocketClient idle = cluster.socketAfter(follower, "/ws", "connection.auth", login);
-        InProcessCluster.succeeded(leaver.ask("kv.set", "{'key':'link','value':'open'}"));
+        ThreeVoterCluster.succeeded(leaver.ask("kv.set", "{'key':'link','value':'open'}"));
         proxy.stall(FaultProxy.From.SERVER);
 
         leaver.send("user.remove", "{'username':'leaver'}");
@@ -140,13 +141,13 @@ class MemberFailoverTest {
     void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
         cluster.call(leader, "logs.create_project", "{'id':'shop'}");
         List<JsonWebSocketClient> tails = new ArrayList<>();
-        for (String member : InProcessCluster.VOTERS) {
+        for (String member : ThreeVoterCluster.VOTERS) {
             tails.add(cluster.socketAfter(member, "/ws", "logs.subscribe", "{'project':'shop','from':'first'}"));
             tails.add(cluster.byPath(member, "/api/v1/projects/shop/logs/stream?from=first"));
         }
         JsonWebSocketClient withoutCursor = cluster.byPath(follower, "/ws/analysis");
-        var events = InProcessCluster.VOTERS.stream()
-                .map(member -> cluster.eventLines(member, "/projects/shop/logs/stream", InProcessCluster.KEY))
+        var events = ThreeVoterCluster.VOTERS.stream()
+                .map(member -> cluster.eventLines(member, "/projects/shop/logs/stream", ThreeVoterCluster.KEY))
                 .toList();
 
         for (String line : List.of("one line", "another line", "third line")) {
@@ -166,7 +167,7 @@ class MemberFailoverTest {
 
     @Test
     void pipelinedTransactionsStayAtomicDuringHandovers() throws Exception {
-        List<JsonWebSocketClient> sockets = InProcessCluster.VOTERS.stream()
+        List<JsonWebSocketClient> sockets = ThreeVoterCluster.VOTERS.stream()
                 .map(member -> cluster.socket(member, "/ws"))
                 .toList();
         List<String> commands = new ArrayList<>(Collections.nCopies(100, "kv.incr"));
@@ -197,7 +198,7 @@ class MemberFailoverTest {
 
     @Test
     void successorThatTakesOverLateCostsTheLeaderNoReload() throws Exception {
-        SynapServer before = cluster.member(leader).server();
+        SynapServer before = cluster.member(leader).instance();
         cluster.call(leader, "stream.create", "{'room':'late'}");
         JsonWebSocketClient subscriber = cluster.socketAfter(leader, "/ws", "stream.subscribe", "{'room':'late'}");
         CompletableFuture<?> drain;
@@ -210,15 +211,14 @@ class MemberFailoverTest {
         drain.join();
         cluster.transferTo(cluster.followers().getLast());
 
-        assertThat(cluster.member(leader).server()).isSameAs(before);
+        assertThat(cluster.member(leader).instance()).isSameAs(before);
         cluster.call(cluster.leader(), "stream.publish", "{'room':'late','event':'e','data':'arrives'}");
         assertNext(subscriber, "arrives");
     }
 
     @Test
     void transferToALaggingSuccessorChangesNothing() throws Exception {
-        ReplicatedLog log =
-                Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog());
+        ReplicatedLog log = cluster.member(leader).replicatedLog();
         var popped = cluster.request(leader, "POST", "/command", pop("refused"));
         awaitWaiters("refused", 1);
         long term = log.term();
@@ -238,7 +238,7 @@ class MemberFailoverTest {
     }
 
     private void awaitWaiters(String name, int count) {
-        int shard = TwoGroupCluster.shardOf(name);
+        int shard = TestCluster.shardOf(name);
         Eventually.until(() -> cluster.node(leader).waiters().count(shard) == count);
     }
 
@@ -300,7 +300,7 @@ class MemberFailoverTest {
         String command = stores ? "set.unionstore" : "key.copy";
         String names = (stores ? "{'keys':['large']" : "{'source':'large'") + ",'destination':'" + target + "'}";
         try (RespClient redis = new RespClient(cluster.member(member).respPort(), 30_000)) {
-            assertThat(redis.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            assertThat(redis.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
             fillLarge(redis);
             JsonWebSocketClient socket = cluster.socket(member, "/ws");
             long before = treeBytes(target);
@@ -343,7 +343,7 @@ class MemberFailoverTest {
     }
 
     private long treeBytes(String key) {
-        Shard shard = cluster.node(leader).engine().shard(TwoGroupCluster.shardOf(key));
+        Shard shard = cluster.node(leader).engine().shard(TestCluster.shardOf(key));
         shard.lock();
         try {
             shard.selectDatabase(0);
@@ -356,13 +356,13 @@ class MemberFailoverTest {
     @Test
     void drainsWithoutASuccessorReachEveryVoter() {
         List<String> leaders = new ArrayList<>();
-        for (var _ : InProcessCluster.VOTERS) {
+        for (var _ : ThreeVoterCluster.VOTERS) {
             String drained = cluster.leader();
             cluster.request(drained, "POST", "/cluster/drain", "{'node':'" + drained + "'}")
                     .join();
             leaders.add(cluster.leader());
         }
 
-        assertThat(leaders).hasSameElementsAs(InProcessCluster.VOTERS);
+        assertThat(leaders).hasSameElementsAs(ThreeVoterCluster.VOTERS);
     }
 }

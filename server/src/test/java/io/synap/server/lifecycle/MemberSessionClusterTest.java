@@ -1,8 +1,8 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.KEY;
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -11,8 +11,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.forwarding.MemberLinkSocket;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
@@ -20,7 +18,11 @@ import io.synap.server.core.topology.MemberLinks.Event;
 import io.synap.server.core.topology.SessionHeartbeat;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.lifecycle.extension.ExtensionHost;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -50,7 +52,7 @@ class MemberSessionClusterTest {
     private static final String ENVELOPE = "POST /api/v1/command";
     private static final String RELAY = "SYNAP-RELAY";
 
-    private static InProcessCluster cluster;
+    private static ThreeVoterCluster cluster;
 
     private Server leader;
     private String follower;
@@ -59,7 +61,7 @@ class MemberSessionClusterTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder, "server.event_loops=4");
+        cluster = new ThreeVoterCluster(folder, "server.event_loops=4");
     }
 
     @AfterAll
@@ -101,7 +103,7 @@ class MemberSessionClusterTest {
     }
 
     private int waiters(String name) {
-        return cluster.node(leader.name()).waiters().count(ShardGroupCluster.shardOf(name));
+        return cluster.node(leader.name()).waiters().count(TestCluster.shardOf(name));
     }
 
     private RespClient blockedOn(String list) throws IOException {
@@ -205,7 +207,7 @@ class MemberSessionClusterTest {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         String create = "{'command':'logs.create_project','payload':{'id':'late-http','name':'HTTP'}}";
         // The first commands need this lock to start the extensions.
-        synchronized (TestServer.logs(cluster.member(leader.name()).server())) {
+        synchronized (cluster.member(leader.name()).extensions()) {
             socket.send("logs.create_project", "{'id':'late-socket','name':'WebSocket'}");
             var response = cluster.request(follower, "POST", "/command", create);
             Eventually.until(() -> extensionCommands() == 2);
@@ -302,7 +304,7 @@ class MemberSessionClusterTest {
     @Order(Order.DEFAULT + 2)
     void requestToAnotherShardGroupIsNeitherExecutedLateNorRefusedWhileInFlight() throws Exception {
         ShardGroupTopology groups = cluster.node(leader.name()).groups();
-        try (InProcessServerFixture other = cluster.addGroupWith("far");
+        try (TestServer other = cluster.addGroupWith("far");
                 LateDeliveryProxy proxy = new LateDeliveryProxy(other.httpPort())) {
             // Each poll of the other group sets its real port again.
             groups.onLeader(polled -> groups.leader(2, at(polled, proxy.port(), 0)));

@@ -1,19 +1,20 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.KEY;
-import static io.synap.server.lifecycle.InProcessCluster.assertNext;
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.KEY;
+import static io.synap.server.testkit.ThreeVoterCluster.assertNext;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
 /** One subscription of each kind on a member. Confined to the test's thread. */
 final class MemberSubscribers {
-    private final InProcessCluster cluster;
+    private final ThreeVoterCluster cluster;
     private final String member;
     private final String name;
     private final List<JsonWebSocketClient> sockets = new ArrayList<>();
@@ -22,7 +23,7 @@ final class MemberSubscribers {
     private final JsonWebSocketClient polling;
     private final Iterator<String> events;
 
-    MemberSubscribers(InProcessCluster cluster, String member, String prefix) throws InterruptedException {
+    MemberSubscribers(ThreeVoterCluster cluster, String member, String prefix) throws InterruptedException {
         this.cluster = cluster;
         this.member = member;
         name = prefix + member;

@@ -3,8 +3,9 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
-import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.RespClient.ErrorReply;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ final class MessagesMemoryTest {
 
     @Test
     void copiesOfARoomCountItsGroups() throws IOException {
-        SynapServer server = TestServer.start("persistence.enabled=false", "limits.groups_max=2");
+        TestServer server = TestServer.start("persistence.enabled=false", "limits.groups_max=2");
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XGROUP", "CREATE", "room", "group", "0", "MKSTREAM");
 
@@ -61,7 +62,7 @@ final class MessagesMemoryTest {
                         "memory.max=20000000",
                         "memory.policy=allkeys-lru",
                         "memory.messages_percent_max=60"));
-        SynapServer server = TestServer.start(config);
+        TestServer server = TestServer.start(config);
         try (RespClient client = new RespClient(server.respPort())) {
             for (int i = 0; i < KEYS; i++) {
                 client.call("SET", "key" + i, DATA);

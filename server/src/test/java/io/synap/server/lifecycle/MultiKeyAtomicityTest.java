@@ -7,7 +7,7 @@ import io.synap.protocol.operation.OperationType;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -169,7 +169,7 @@ final class MultiKeyAtomicityTest {
             })
     void writeIsOneRecordOfTheLog(String write) throws Exception {
         send("FLUSHALL;" + FILL);
-        OperationLog log = TestServer.log(server.server());
+        OperationLog log = server.server().log();
         try (WalTailer tail = log.follow(log.oldest())) {
             var _ = readRecords(log, tail);
             assertThat(call(redis, write)).doesNotContain("ErrorReply");

@@ -20,7 +20,8 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -50,7 +51,7 @@ final class NarrowGrantTest {
     private static final AccountWriter.Author BY = AccountFixture.TEST;
     private static final int REPLY_MILLIS_MAX = 15_000;
 
-    private static SynapServer server;
+    private static TestServer server;
     private static SynapClient admin;
 
     @BeforeAll
@@ -63,13 +64,12 @@ final class NarrowGrantTest {
     @AfterAll
     static void stop() {
         admin.close();
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
     }
 
     private static SynapClient client(Supplier<String> key) {
-        return SynapClient.connect(new ClientOptions()
-                .endpoint("127.0.0.1:" + TestServer.httpPort(server))
-                .key(key));
+        return SynapClient.connect(
+                new ClientOptions().endpoint("127.0.0.1:" + server.httpPort()).key(key));
     }
 
     private static RespClient redis(String key) throws IOException {
@@ -288,7 +288,7 @@ final class NarrowGrantTest {
         var _ = admin.rooms()
                 .blocking()
                 .publish("private", NewEvent.of("secret").correlationId("tx-1"));
-        URLConnection read = URI.create("http://127.0.0.1:" + TestServer.httpPort(server)
+        URLConnection read = URI.create("http://127.0.0.1:" + server.httpPort()
                         + "/api/v1/streams/payments%2F0/events?correlation_id=tx-1")
                 .toURL()
                 .openConnection();

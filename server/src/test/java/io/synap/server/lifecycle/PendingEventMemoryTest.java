@@ -6,7 +6,9 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataMemoryBudget;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -30,12 +32,12 @@ final class PendingEventMemoryTest {
     private static final int EVENTS = 1_000;
     private static final int GROUPS = 50;
     private static final int MIB = 1 << 20;
-    private static final JsonClient HTTP = new JsonClient();
+    private static final TestHttpClient HTTP = new TestHttpClient();
 
     @TempDir
     static Path folder;
 
-    private static SynapServer server;
+    private static TestServer server;
     private static RespClient redis;
 
     @BeforeAll
@@ -69,7 +71,7 @@ final class PendingEventMemoryTest {
     }
 
     private static DataMemoryBudget budget() {
-        return TestServer.node(server).budget();
+        return server.node().budget();
     }
 
     private static void exceedMemoryBy(long bytes) {
@@ -216,7 +218,7 @@ final class PendingEventMemoryTest {
                 : call("XREADGROUP GROUP g d BLOCK 0 STREAMS room >"));
         Thread.startVirtualThread(waiting);
         int shard = HashSlots.shardOf("room".getBytes(StandardCharsets.UTF_8));
-        Eventually.until(() -> TestServer.node(server).waiters().count(shard) == 1);
+        Eventually.until(() -> server.node().waiters().count(shard) == 1);
 
         try (RespClient other = new RespClient(server.respPort())) {
             other.call(relief.split(" "));

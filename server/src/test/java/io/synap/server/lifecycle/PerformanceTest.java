@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.sentry.FakeSentry;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -30,10 +31,10 @@ class PerformanceTest {
     @TempDir
     Path folder;
 
-    private final JsonClient client = new JsonClient();
+    private final TestHttpClient client = new TestHttpClient();
 
     @SuppressWarnings("NullAway.Init") // Each test starts it with its own settings.
-    private SynapServer server;
+    private TestServer server;
 
     private String key = "";
 
@@ -61,7 +62,7 @@ class PerformanceTest {
 
     @Test
     void baselinesSurviveARestartAndNothingStartsTheLogAnalysis() throws Exception {
-        server = SynapServer.start(config("performance.samples_min=3"));
+        server = TestServer.of(SynapServer.start(config("performance.samples_min=3")));
         for (int i = 0; i < 3; i++) {
             done("PUT /api/v1/kv/a 1");
         }
@@ -70,10 +71,10 @@ class PerformanceTest {
                 .isEmpty());
         JsonNode before = done("GET " + PATH + "/baselines");
         assertThat(done("GET " + PATH).findValuesAsText("operation")).contains("kv.set", "PUT /api/v1/kv/{key}");
-        assertThat(server.logs().service().isUsed()).isFalse();
+        assertThat(server.extensions().isUsed()).isFalse();
         server.close();
 
-        server = SynapServer.start(config());
+        server = TestServer.of(SynapServer.start(config()));
         assertThat(done("GET " + PATH + "/baselines")).isEqualTo(before);
         assertThat(before.findValuesAsText("source")).contains("captured");
         // Each configured baseline belongs to an operation that exists.
@@ -88,7 +89,8 @@ class PerformanceTest {
 
     @Test
     void fullMemoryIsAFaultAndMistakesOfClientsAreNot() throws Exception {
-        server = SynapServer.start(config("memory.max=16mb", "memory.policy=noeviction", "persistence.enabled=false"));
+        server = TestServer.of(
+                SynapServer.start(config("memory.max=16mb", "memory.policy=noeviction", "persistence.enabled=false")));
         for (String wrong :
                 List.of("GET /api/v1/kv/none", "GET /nowhere", "POST /snapshot", "POST /api/v1/command {")) {
             assertThat(ask(wrong).has("http_status")).as(wrong).isTrue();
@@ -107,9 +109,9 @@ class PerformanceTest {
 
     @Test
     void overloadIsAFaultOnEveryProtocol() throws Exception {
-        server = SynapServer.start(config("pubsub.subscriptions_max=1", "persistence.enabled=false"));
-        int port = TestServer.httpPort(server);
-        try (HttpClient http = HttpClient.newHttpClient();
+        server = TestServer.of(SynapServer.start(config("pubsub.subscriptions_max=1", "persistence.enabled=false")));
+        int port = server.httpPort();
+        try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient socket = new JsonWebSocketClient(http, port, "/ws", null);
                 RespClient resp = new RespClient(server.respPort())) {
             socket.ask("pubsub.subscribe", "{'channels':['a']}");
@@ -131,7 +133,8 @@ class PerformanceTest {
             assertThatThrownBy(() -> SynapServer.check(config("performance.sentry_dsn_file=" + dsn)))
                     .isInstanceOf(IOException.class)
                     .hasMessageNotContaining("hidden");
-            server = SynapServer.start(config("performance.sentry_dsn_file=" + Files.writeString(dsn, sentry.dsn())));
+            server = TestServer.of(
+                    SynapServer.start(config("performance.sentry_dsn_file=" + Files.writeString(dsn, sentry.dsn()))));
             done("POST /api/v1/projects {'id':'ops'}");
             done("POST " + ALERTS + "/channels {'id':'team','type':'room','room':'ops-alerts'}");
             done("POST " + PATH + "/metrics/cache_ms {'type':'histogram','values':" + Collections.nCopies(30, 16)
@@ -155,7 +158,8 @@ class PerformanceTest {
 
     @Test
     void whoMayNotReadMetricsLearnsOnlyTheStatus() throws Exception {
-        server = SynapServer.start(config("auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN)));
+        server = TestServer.of(
+                SynapServer.start(config("auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN))));
         assertThat(done("GET /health/metrics").fieldNames()).toIterable().containsExactly("status");
         key = ADMIN;
         assertThat(done("GET /health/metrics").has("resources")).isTrue();

@@ -3,7 +3,9 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,20 +25,20 @@ class PubSubAcrossGroupsTest {
 
     @Test
     void messagesCrossOnlyToSubscribers() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             List<String> followers = cluster.followers();
-            InProcessServerFixture follower = cluster.member(followers.getFirst());
+            TestServer follower = cluster.member(followers.getFirst());
             try (RespClient early = connect(follower)) {
                 early.call("PSUBSCRIBE", "news.*");
-                try (InProcessServerFixture other = cluster.addGroupWith("far")) {
-                    InProcessServerFixture leader = cluster.member(cluster.leader());
+                try (TestServer other = cluster.addGroupWith("far")) {
+                    TestServer leader = cluster.member(cluster.leader());
                     assertOnlyNewsCross(other, leader, early);
                     assertEachSubscriptionGetsItsFirstMessage(other, follower);
                     assertEachSubscriptionGetsItsFirstMessage(follower, other);
                     Eventually.until(() -> traffic(other).rpcs("interest changed") > 0);
 
                     cluster.transferTo(followers.getLast());
-                    InProcessServerFixture next = cluster.member(cluster.leader());
+                    TestServer next = cluster.member(cluster.leader());
 
                     assertEachSubscriptionGetsItsFirstMessage(other, follower);
                     assertEachSubscriptionGetsItsFirstMessage(follower, other);
@@ -46,8 +48,8 @@ class PubSubAcrossGroupsTest {
         }
     }
 
-    private static void assertOnlyNewsCross(
-            InProcessServerFixture sender, InProcessServerFixture receiver, RespClient subscriber) throws IOException {
+    private static void assertOnlyNewsCross(TestServer sender, TestServer receiver, RespClient subscriber)
+            throws IOException {
         long before = traffic(receiver).bytes("messages");
         try (RespClient publisher = connect(sender)) {
             for (int i = 0; i < 100; i++) {
@@ -62,8 +64,8 @@ class PubSubAcrossGroupsTest {
         assertThat(traffic(receiver).bytes("messages") - before).isLessThan(PAYLOAD_BYTES);
     }
 
-    private static void assertEachSubscriptionGetsItsFirstMessage(
-            InProcessServerFixture sender, InProcessServerFixture receiver) throws IOException {
+    private static void assertEachSubscriptionGetsItsFirstMessage(TestServer sender, TestServer receiver)
+            throws IOException {
         try (RespClient publisher = connect(sender);
                 RespClient subscriber = connect(receiver)) {
             for (int i = 0; i < 25; i++) {
@@ -77,13 +79,13 @@ class PubSubAcrossGroupsTest {
         }
     }
 
-    private static ShardGroupTraffic traffic(InProcessServerFixture member) {
+    private static ShardGroupTraffic traffic(TestServer member) {
         return ShardGroupTraffic.of(member.httpPort());
     }
 
-    private static RespClient connect(InProcessServerFixture member) throws IOException {
+    private static RespClient connect(TestServer member) throws IOException {
         RespClient client = new RespClient(member.respPort());
-        assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+        assertThat(client.call("AUTH", ThreeVoterCluster.KEY)).isEqualTo("OK");
         return client;
     }
 }

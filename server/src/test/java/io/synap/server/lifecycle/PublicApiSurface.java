@@ -6,7 +6,7 @@ import io.synap.cli.command.CliContext;
 import io.synap.client.SynapClient;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,17 +40,13 @@ class QueueServerTest {
         return SynapConfig.load(null, Map.of(), sets);
     }
 
-    private static HttpResponse<String> http(SynapServer server, String method, String path, String json)
+    private static HttpResponse<String> http(TestServer server, String method, String path, String json)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + path))
-                .method(method, json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(quoted(json)));
+        TestRequest request = server.request(path).method(method, quoted(json));
         if (!json.isEmpty()) {
-            request.header("content-type", "application/json");
+            request.asJson();
         }
-        try (HttpClient client = HttpClient.newHttpClient()) {
-            return client.send(request.build(), BodyHandlers.ofString());
-        }
+        return TestHttpClient.sendOnce(request);
     }
 
     private static String quoted(String json) {
@@ -138,7 +132,7 @@ class QueueServerTest {
     @ParameterizedTest
     @EnumSource
     void refusalsAreTheSameOnEveryTransport(Refusal refusal) throws Exception {
-        SynapServer server = TestServer.start(
+        TestServer server = TestServer.start(
                 config("persistence.enabled=false", "limits.queues_max=2", "limits.message_bytes_max=1kb"));
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("QCREATE", "full", "MAXLEN", "1", "MAXBYTES", "300");
@@ -173,7 +167,7 @@ class QueueServerTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRestartKeepsWhatWasAcknowledgedAsItWas(boolean snapshot) throws Exception {
-        SynapServer server = TestServer.start(config("expiry.interval_millis=60000"));
+        TestServer server = TestServer.start(config("expiry.interval_millis=60000"));
         Map<String, Object> before;
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("QCREATE", "jobs", "MAXLEN", "9", "LEASE", "600000", "MAXDELIVERIES", "3", "PREFETCH", "7");
@@ -235,7 +229,7 @@ class QueueServerTest {
 
     @Test
     void queueMetricsHaveBoundedCardinality() throws Exception {
-        SynapServer server = TestServer.start(config("persistence.enabled=false", "metrics.names_max=1"));
+        TestServer server = TestServer.start(config("persistence.enabled=false", "metrics.names_max=1"));
         try (RespClient client = new RespClient(server.respPort())) {
             for (String command : List.of(
                     "QCREATE jobs",

@@ -6,8 +6,10 @@ import io.synap.replication.replica.ReplicationSecret;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.quota.QuotaSettlement;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -36,8 +38,8 @@ class QuotaCountingClusterTest {
     private static final Map<String, Map<Long, Integer>> SPENT_BY_NODE = new ConcurrentHashMap<>();
 
     private static InMemoryGrid grid;
-    private static InProcessCluster cluster;
-    private static InProcessServerFixture secondGroup;
+    private static ThreeVoterCluster cluster;
+    private static TestServer secondGroup;
 
     private String key;
 
@@ -48,7 +50,7 @@ class QuotaCountingClusterTest {
                 .consume(QuotaSettlement.GENERAL_TOPIC, QuotaCountingClusterTest::add);
         String[] settings =
                 grid.settings("cluster.reads=member", "rate_limit.enabled=true", "rate_limit.burst_size=100000");
-        cluster = new InProcessCluster(grid::start, folder, settings);
+        cluster = new ThreeVoterCluster(grid::start, folder, settings);
         var _ = cluster.leader();
         // With the same grid.group, its founder would join the first group.
         grid.stop();
@@ -88,18 +90,14 @@ class QuotaCountingClusterTest {
         }
     }
 
-    private static List<InProcessServerFixture> nodes() {
-        List<InProcessServerFixture> all = new ArrayList<>(List.of(secondGroup));
-        InProcessCluster.VOTERS.forEach(name -> all.add(cluster.member(name)));
+    private static List<TestServer> nodes() {
+        List<TestServer> all = new ArrayList<>(List.of(secondGroup));
+        ThreeVoterCluster.VOTERS.forEach(name -> all.add(cluster.member(name)));
         return all;
     }
 
     private static String account(String credential) {
-        return cluster.member("n1")
-                .server()
-                .accounts()
-                .bearer(credential, "127.0.0.1")
-                .account();
+        return cluster.member("n1").accounts().bearer(credential, "127.0.0.1").account();
     }
 
     private static long id(String credential) {
@@ -109,7 +107,7 @@ class QuotaCountingClusterTest {
     /** A node reports its clients in the order of their requests, so one that it reports later marks the end. */
     private int reportedTokens() throws IOException {
         String marker = newKey();
-        for (InProcessServerFixture node : nodes()) {
+        for (TestServer node : nodes()) {
             try (RespClient redis = new RespClient(node.respPort())) {
                 assertThat(redis.call("AUTH", marker)).isEqualTo("OK");
                 assertThat(redis.call("TIME")).isNotNull();
@@ -152,8 +150,8 @@ class QuotaCountingClusterTest {
     void webSocketRequestCountsOnce(String role, String name) throws Exception {
         JsonWebSocketClient socket = cluster.socket(member(role), "/ws", key);
         for (int i = 0; i < REQUESTS; i += 2) {
-            InProcessCluster.succeeded(socket.ask("kv.set", "{'key':'" + name + "','value':'v'}"));
-            InProcessCluster.succeeded(socket.ask("kv.get", "{'key':'" + name + "'}"));
+            ThreeVoterCluster.succeeded(socket.ask("kv.set", "{'key':'" + name + "','value':'v'}"));
+            ThreeVoterCluster.succeeded(socket.ask("kv.get", "{'key':'" + name + "'}"));
         }
         int handshakes = 1;
         assertThat(reportedTokens()).isEqualTo(handshakes + REQUESTS);

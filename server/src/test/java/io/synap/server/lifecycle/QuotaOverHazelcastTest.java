@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.cluster.grid.ClusterGrid;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,22 +31,21 @@ class QuotaOverHazelcastTest {
 
     private final String cluster = "test-" + UUID.randomUUID();
     private final int seedPort = TestPorts.free();
-    private final List<InProcessServerFixture> servers = new ArrayList<>();
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final List<TestServer> servers = new ArrayList<>();
+    private final TestHttpClient http = new TestHttpClient();
 
     @AfterEach
     void close() {
         http.shutdownNow();
-        servers.forEach(InProcessServerFixture::close);
+        servers.forEach(TestServer::close);
     }
 
     /**
      * Starts the only member of a group, and waits until it leads and its grid runs. Both are called n1: under another
      * name, the second would join the first.
      */
-    private InProcessServerFixture start(String data, int gridPort) throws IOException {
-        InProcessServerFixture server = new InProcessServerFixture(
+    private TestServer start(String data, int gridPort) throws IOException {
+        TestServer server = TestServer.restarting(
                 folder.resolve(data),
                 "cluster.enabled=true",
                 "cluster.node=n1",
@@ -62,20 +60,16 @@ class QuotaOverHazelcastTest {
                 "rate_limit.preset=public",
                 "rate_limit.expensive_cost=100");
         servers.add(server);
-        Eventually.untilAskingRarely(() -> ClusterWiring.role(server.server()).equals("leader")
+        Eventually.untilAskingRarely(() -> ClusterWiring.role(server.instance()).equals("leader")
                 && get(server, "/metrics").body().lines().anyMatch(line -> line.matches("synap_grid_nodes.* [12].*")));
         return server;
     }
 
-    private HttpResponse<String> get(InProcessServerFixture server, String path) {
-        return http.sendAsync(
-                        HttpRequest.newBuilder(URI.create("http://" + server.httpAddress() + path))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString())
-                .join();
+    private HttpResponse<String> get(TestServer server, String path) {
+        return http.sendAsync(server.request(path)).join();
     }
 
-    private boolean countsOneReport(InProcessServerFixture server, String result) {
+    private boolean countsOneReport(TestServer server, String result) {
         return get(server, "/metrics")
                 .body()
                 .lines()
@@ -92,10 +86,10 @@ class QuotaOverHazelcastTest {
 
     @Test
     void quotaThatIsSpentOnOneNodeIsMissingOnAnother() throws IOException {
-        InProcessServerFixture first = start("first", seedPort);
-        InProcessServerFixture second = start("second", TestPorts.free());
-        awaitDelivery(first.server().grid(), second.server().grid());
-        Eventually.until(() -> !first.server().grid().others().isEmpty());
+        TestServer first = start("first", seedPort);
+        TestServer second = start("second", TestPorts.free());
+        awaitDelivery(first.grid(), second.grid());
+        Eventually.until(() -> !first.grid().others().isEmpty());
 
         assertThat(first.redis("KEYS", "*")).isEqualTo(List.of());
         Eventually.untilAskingRarely(() -> countsOneReport(first, "sent") && countsOneReport(second, "received"));

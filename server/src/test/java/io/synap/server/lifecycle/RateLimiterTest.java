@@ -7,7 +7,8 @@ import io.synap.client.SynapClient;
 import io.synap.client.limit.Rate;
 import io.synap.client.limit.Taken;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +43,7 @@ final class RateLimiterTest {
 
     @Test
     void transportsShareALimiterThatSurvivesARestart() throws Exception {
-        SynapServer first = TestServer.start(config());
+        TestServer first = TestServer.start(config());
         try (Closeable _ = first::close;
                 RespClient redis = new RespClient(first.respPort());
                 SynapClient client = SynapClient.over(first.transport(), new ClientOptions())) {
@@ -55,7 +56,7 @@ final class RateLimiterTest {
             assertThat(redis.call("TYPE", "login")).isEqualTo("string");
             assertThat(redis.call("GET", "login")).asString().matches("gcra:[0-9]{19}");
         }
-        SynapServer second = TestServer.start(config());
+        TestServer second = TestServer.start(config());
         try (Closeable _ = second::close;
                 SynapClient client = SynapClient.over(second.transport(), new ClientOptions())) {
             Taken taken = take(client, "login");

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.ShardSizeGate;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -20,8 +22,8 @@ class RebalanceFailoverTest {
 
     @Test
     void nextLeaderCompletesTheRebalance(@TempDir Path folder) throws IOException {
-        try (InProcessCluster cluster = new InProcessCluster(folder);
-                InProcessServerFixture second = cluster.addGroupWith("first")) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
+                TestServer second = cluster.addGroupWith("first")) {
             String leader = cluster.leader();
             String survivor = cluster.followers().getFirst();
             for (int key = 0; key < KEYS; key++) {
@@ -30,7 +32,7 @@ class RebalanceFailoverTest {
             assertThat(status(cluster, survivor).path("state").asText())
                     .as("a joining group starts nothing by default")
                     .isEqualTo("none");
-            ShardSizeGate gate = new ShardSizeGate(second.server().storage().node());
+            ShardSizeGate gate = new ShardSizeGate(second.node());
 
             cluster.call(survivor, "cluster.rebalance", "{}");
             Eventually.until(() -> status(cluster, survivor).path("moved").asInt() > 0);
@@ -59,7 +61,7 @@ class RebalanceFailoverTest {
         return key + "x".repeat(4000);
     }
 
-    private static JsonNode status(InProcessCluster cluster, String member) {
+    private static JsonNode status(ThreeVoterCluster cluster, String member) {
         return cluster.call(member, "cluster.rebalance_status", "{}");
     }
 }

@@ -6,7 +6,9 @@ import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,29 +24,24 @@ class RecoveryTest {
     @TempDir
     Path folder;
 
-    private final long seed = Long.getLong("synap.seed", System.nanoTime());
-    private final Random random = new Random(seed);
+    private final Random random = new Random(TestSeed.get());
 
     private record ShardState(long digest, long sequence, long time, long keys) {}
 
     @Test
     void replayOfTheWholeLogEqualsTheLiveState() throws Exception {
-        assertThat(stateAfterRestart(stateAfter(20_000, false))).as(seedNote()).isTrue();
+        assertThat(stateAfterRestart(stateAfter(20_000, false))).isTrue();
     }
 
     @Test
     void snapshotAndSuffixEqualTheLiveState() throws Exception {
-        assertThat(stateAfterRestart(stateAfter(20_000, true))).as(seedNote()).isTrue();
-    }
-
-    private String seedNote() {
-        return "-Dsynap.seed=" + seed;
+        assertThat(stateAfterRestart(stateAfter(20_000, true))).isTrue();
     }
 
     private boolean stateAfterRestart(List<ShardState> before) throws Exception {
-        SynapServer again = SynapServer.start(config());
+        TestServer again = TestServer.of(SynapServer.start(config()));
         try {
-            assertThat(stateOf(again)).as(seedNote()).isEqualTo(before);
+            assertThat(stateOf(again)).isEqualTo(before);
             return true;
         } finally {
             again.close();
@@ -54,7 +51,7 @@ class RecoveryTest {
     @Test
     void theReportedSizeOfTheLogIncludesWhatWasWrittenBeforeTheStart() throws Exception {
         for (int run = 1; run <= 2; run++) {
-            SynapServer server = SynapServer.start(config());
+            TestServer server = TestServer.of(SynapServer.start(config()));
             try (RespClient client = new RespClient(server.respPort())) {
                 for (int i = 0; i < 20; i++) {
                     client.call("SET", "key", "x".repeat(100_000));
@@ -70,7 +67,7 @@ class RecoveryTest {
     }
 
     private List<ShardState> stateAfter(int commands, boolean snapshots) throws Exception {
-        SynapServer server = SynapServer.start(config());
+        TestServer server = TestServer.of(SynapServer.start(config()));
         try (RespClient client = new RespClient(server.respPort())) {
             for (int i = 0; i < commands; i++) {
                 if (snapshots && i % (commands / 3) == commands / 4) {
@@ -117,8 +114,8 @@ class RecoveryTest {
         };
     }
 
-    private static List<ShardState> stateOf(SynapServer server) {
-        StorageEngine engine = server.storage().engine();
+    private static List<ShardState> stateOf(TestServer server) {
+        StorageEngine engine = server.engine();
         List<ShardState> states = new ArrayList<>();
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             Shard shard = engine.shard(i);

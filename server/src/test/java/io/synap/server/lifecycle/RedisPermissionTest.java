@@ -12,14 +12,13 @@ import io.synap.server.control.account.AccountFixture;
 import io.synap.server.control.account.AccountWriter;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.security.PermissionGrant;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -79,7 +78,7 @@ class RedisPermissionTest {
 
     private static final String PASSWORD = "größe @%: 1";
 
-    private static SynapServer server;
+    private static TestServer server;
     private static String key = "";
 
     @BeforeAll
@@ -249,7 +248,7 @@ class RedisPermissionTest {
     void aMissingPermissionOnARoomLeavesATransactionWithoutEffect(String removal) throws Exception {
         try (RespClient admin = client("admin");
                 RespClient client = client("keys");
-                HttpClient http = HttpClient.newHttpClient()) {
+                TestHttpClient http = new TestHttpClient()) {
             admin.call("XADD", "guarded", "*", "f", "v");
             admin.call("SET", "job", "1");
             assertThat(exec(client, "DEL job", removal)).contains("EXECABORT", "NOPERM");
@@ -257,14 +256,11 @@ class RedisPermissionTest {
             String steps = "{'commands':[{'command':'kv.del','payload':{'key':'job'}},"
                     + "{'command':'redis.call','payload':{'args':['" + removal.replace(" ", "','") + "']}}]}";
             byte[] login = ("keys:" + PASSWORD).getBytes(StandardCharsets.UTF_8);
-            HttpRequest request = HttpRequest.newBuilder(
-                            URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/api/v1/transactions"))
+            TestRequest request = server.request("/api/v1/transactions")
                     .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
-                    .header("Content-Type", "application/json")
-                    .POST(HttpRequest.BodyPublishers.ofString(steps.replace('\'', '"')))
-                    .build();
-            assertThat(http.send(request, HttpResponse.BodyHandlers.ofString()).body())
-                    .contains("NO_PERMISSION", "guarded");
+                    .asJson()
+                    .post(steps.replace('\'', '"'));
+            assertThat(http.send(request).body()).contains("NO_PERMISSION", "guarded");
 
             // Another database has no such room.
             assertThat(exec(client, "DEL job", "SELECT 1", removal)).isEqualTo("[1, OK, 0]");

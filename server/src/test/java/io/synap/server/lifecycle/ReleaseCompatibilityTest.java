@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.FileSystem;
@@ -70,7 +72,7 @@ class ReleaseCompatibilityTest {
     @TempDir
     Path folder;
 
-    private final JsonClient client = new JsonClient();
+    private final TestHttpClient client = new TestHttpClient();
 
     @AfterEach
     void close() {
@@ -88,7 +90,7 @@ class ReleaseCompatibilityTest {
     void dataAndProgramsOfTheVersionStillWork(Path version) throws Exception {
         List<String> broken = new ArrayList<>();
         for (String data : List.of("data-closed", "data-killed")) {
-            SynapServer server = open(version, data);
+            TestServer server = open(version, data);
             try {
                 for (String line : Files.readAllLines(version.resolve(data + ".jsonl"))) {
                     JsonNode expected = MAPPER.readTree(line);
@@ -110,7 +112,7 @@ class ReleaseCompatibilityTest {
 
     @Test
     void aWaitingJobThatWasStoredWithoutItsMessageIdGetsIt() throws Exception {
-        SynapServer server = open(resources().resolve("11f8138"), "data-closed");
+        TestServer server = open(resources().resolve("11f8138"), "data-closed");
         try {
             Eventually.holds(() -> client.ask(server, "GET /api/v1/jobs/runs/report:march")
                     .path("message_id")
@@ -137,7 +139,7 @@ class ReleaseCompatibilityTest {
         Files.copy(Path.of("../config.yml"), version.resolve("config.yml"));
         Path data = folder.resolve("filled");
         List<String> requests = Files.readAllLines(REQUESTS);
-        SynapServer server = TestServer.start(config(version, data, "persistence.fsync=always"));
+        TestServer server = TestServer.start(config(version, data, "persistence.fsync=always"));
         sealEvents(server);
         String member = "";
         for (String request : requests) {
@@ -153,7 +155,7 @@ class ReleaseCompatibilityTest {
         }
         pack(data, version.resolve("data-killed.zip"));
         client.ask(server, "POST /snapshot");
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         pack(data, version.resolve("data-closed.zip"));
         for (String archive : List.of("data-closed", "data-killed")) {
             server = open(version, archive);
@@ -170,7 +172,7 @@ class ReleaseCompatibilityTest {
     }
 
     /** Creates the room {@code archive}, whose first events are only in a history file. */
-    private void sealEvents(SynapServer server) throws Exception {
+    private void sealEvents(TestServer server) throws Exception {
         String room = "/api/v1/streams/archive";
         client.ask(server, "PUT " + room + " {\"retention\":{\"memory_bytes\":300000}}");
         for (int digits : new int[] {1, 2, 3, 300_000, 200_000}) {
@@ -185,7 +187,7 @@ class ReleaseCompatibilityTest {
     }
 
     /** A server on a copy of stored data, at the time when it was stored: leases and delays last as long as then. */
-    private SynapServer open(Path version, String archive) throws IOException {
+    private TestServer open(Path version, String archive) throws IOException {
         Path data = Files.createTempDirectory(folder, archive);
         Instant stored = Instant.MIN;
         try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
@@ -221,7 +223,7 @@ class ReleaseCompatibilityTest {
         return SynapConfig.load(version.resolve("config.yml"), Map.of(), sets);
     }
 
-    private Set<String> namesOf(SynapServer server) throws Exception {
+    private Set<String> namesOf(TestServer server) throws Exception {
         return PublicApiSurface.of(
                 server.respPort(),
                 client.ask(server, "GET /api/v1/openapi.json"),

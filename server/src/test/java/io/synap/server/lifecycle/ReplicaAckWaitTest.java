@@ -2,7 +2,8 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -11,10 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReplicaAckWaitTest {
     @Test
     void waitCountsAReplicaOnlyIfItHasTheWrite(@TempDir Path folder) throws IOException {
-        try (InProcessServerFixture primary = new InProcessServerFixture(folder.resolve("primary"));
+        try (TestServer primary = TestServer.restarting(folder.resolve("primary"));
                 RespClient client = new RespClient(primary.respPort())) {
-            try (InProcessServerFixture replica =
-                    new InProcessServerFixture(folder.resolve("replica"), "replication.follow=" + primary.address())) {
+            try (TestServer replica =
+                    TestServer.restarting(folder.resolve("replica"), "replication.follow=" + primary.address())) {
                 replica.awaitCopyOf(primary);
                 client.call("SET", "k", "1");
                 assertThat(client.call("WAIT", "1", "0")).isEqualTo(1L);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.DiskFileStore;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,22 +33,22 @@ class ReplicaDeadlinesTest {
     @ValueSource(longs = {100, -100})
     void aClockSkewShiftsNothingAlsoAfterAPromotionAndARestart(long skewMillis) throws Exception {
         List<String> expected;
-        try (InProcessServerFixture primary = primary(skewMillis);
-                InProcessServerFixture replica = replicaOf(primary)) {
+        try (TestServer primary = primary(skewMillis);
+                TestServer replica = replicaOf(primary)) {
             expected = times(primary);
             assertThat(times(replica)).isEqualTo(expected);
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
             assertThat(times(replica)).isEqualTo(expected);
         }
-        try (InProcessServerFixture restarted = new InProcessServerFixture(folder.resolve("two"), SMALL_FILES)) {
+        try (TestServer restarted = TestServer.restarting(folder.resolve("two"), SMALL_FILES)) {
             assertThat(times(restarted)).isEqualTo(expected);
         }
     }
 
     @Test
     void aPromotionKeepsDurationsIfTheClocksAreFarApart() throws Exception {
-        try (InProcessServerFixture primary = primary(HOUR);
-                InProcessServerFixture replica = replicaOf(primary)) {
+        try (TestServer primary = primary(HOUR);
+                TestServer replica = replicaOf(primary)) {
             assertThat(times(replica)).isEqualTo(times(primary));
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
             assertThat((Long) replica.redis("TTL", "key")).isBetween(500L, 601L);
@@ -57,12 +58,12 @@ class ReplicaDeadlinesTest {
     }
 
     /** Its clock was set by an hour since its first start. */
-    private InProcessServerFixture primary(long skewMillis) throws IOException {
+    private TestServer primary(long skewMillis) throws IOException {
         Path data = Files.createDirectories(folder.resolve("one"));
         new PersistedClock("", 0, -HOUR).write(new DiskFileStore(), data);
         Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(skewMillis));
-        InProcessServerFixture primary =
-                new InProcessServerFixture(config -> SynapServer.start(config, clock), data, SMALL_FILES);
+        TestServer primary =
+                TestServer.restarting(config -> ServerInternals.startWithClock(config, clock), data, SMALL_FILES);
         primary.redis("SET", "key", "1", "EX", "600");
         primary.redis("HSET", "hash", "field", "1");
         primary.redis("EXPIRE", "hash", "600");
@@ -72,14 +73,14 @@ class ReplicaDeadlinesTest {
         return primary;
     }
 
-    private InProcessServerFixture replicaOf(InProcessServerFixture primary) throws IOException {
-        InProcessServerFixture replica = new InProcessServerFixture(
-                folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
+    private TestServer replicaOf(TestServer primary) throws IOException {
+        TestServer replica =
+                TestServer.restarting(folder.resolve("two"), SMALL_FILES, "replication.follow=" + primary.address());
         replica.awaitCopyOf(primary);
         return replica;
     }
 
-    private static List<String> times(InProcessServerFixture server) {
+    private static List<String> times(TestServer server) {
         List<String> times = new ArrayList<>();
         for (String path : List.of("kv/key/ttl", "kv/hash/ttl", "queues/jobs/messages/1", "streams/room/events")) {
             String reply = server.ask("GET /api/v1/" + path).toString();

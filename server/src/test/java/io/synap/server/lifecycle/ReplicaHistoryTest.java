@@ -10,6 +10,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.process.SealedRoom;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,14 +33,14 @@ class ReplicaHistoryTest {
 
     private Path primaryData;
     private Path replicaData;
-    private InProcessServerFixture primary;
+    private TestServer primary;
     private SealedRoom room;
 
     @BeforeEach
     void start() throws IOException {
         primaryData = folder.resolve("primary");
         replicaData = folder.resolve("replica");
-        primary = new InProcessServerFixture(primaryData);
+        primary = TestServer.restarting(primaryData);
         room = new SealedRoom("room", primary::redis);
         room.append(primary::redis, 4);
         var _ = awaitSameFiles(3, primaryData);
@@ -50,22 +51,22 @@ class ReplicaHistoryTest {
         primary.close();
     }
 
-    private static FileRunStore store(InProcessServerFixture server) {
-        return Objects.requireNonNull(server.server().storage().node().history().store());
+    private static FileRunStore store(TestServer server) {
+        return Objects.requireNonNull(server.node().history().store());
     }
 
-    private static void reclaimUrgently(InProcessServerFixture server) {
+    private static void reclaimUrgently(TestServer server) {
         store(server).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
     }
 
-    private static InProcessServerFixture replicaOf(InProcessServerFixture source, Path data) throws IOException {
-        InProcessServerFixture replica = new InProcessServerFixture(data, "replication.follow=" + source.address());
+    private static TestServer replicaOf(TestServer source, Path data) throws IOException {
+        TestServer replica = TestServer.restarting(data, "replication.follow=" + source.address());
         replica.awaitCopyOf(source);
         return replica;
     }
 
     private void reseal() {
-        DataNode node = primary.server().storage().node();
+        DataNode node = primary.node();
         int shard = HashSlots.shardOf("room".getBytes(StandardCharsets.UTF_8));
         ShardAccessor access = node.newAccess();
         Eventually.until(() -> node.history().sealer().reseal(shard, Long.MAX_VALUE, store(primary)::isStored, access));
@@ -94,7 +95,7 @@ class ReplicaHistoryTest {
 
     @Test
     void aServerThatFollowsAnotherDeletesItsOwnFiles() throws IOException {
-        try (var replica = new InProcessServerFixture(replicaData)) {
+        try (var replica = TestServer.restarting(replicaData)) {
             new SealedRoom("own", replica::redis).append(replica::redis, 2);
             var _ = awaitSameFiles(1, replicaData);
 
@@ -148,14 +149,13 @@ class ReplicaHistoryTest {
         List<String> expired = SealedRoom.files(replicaData);
         // A restart ends the hold on the log.
         primary.close();
-        primary = new InProcessServerFixture(primaryData);
+        primary = TestServer.restarting(primaryData);
         reclaimUrgently(primary);
         Eventually.until(() -> !SealedRoom.files(primaryData).containsAll(expired));
 
         try (var replica = replicaOf(primary, replicaData)) {
             room.assertServedBy(replica::redis);
-            assertThat(Objects.requireNonNull(primary.server().storage().replicas())
-                            .fullSyncs())
+            assertThat(Objects.requireNonNull(primary.storage().replicas()).fullSyncs())
                     .isEqualTo(1);
         }
     }
@@ -170,7 +170,7 @@ class ReplicaHistoryTest {
 
             assertThat(room.read(replica::redis)).asString().contains(file);
 
-            primary = new InProcessServerFixture(primaryData, "replication.port=" + address.replaceFirst(".*:", ""));
+            primary = TestServer.restarting(primaryData, "replication.port=" + address.replaceFirst(".*:", ""));
             room.assertServedBy(replica::redis);
         }
     }

@@ -17,8 +17,9 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.config.LoadedConfig;
-import io.synap.server.process.RespClient;
-import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.RespClient.ErrorReply;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,13 +49,13 @@ class ReplicationServerTest {
     @TempDir
     Path folder;
 
-    private InProcessServerFixture one;
-    private InProcessServerFixture two;
+    private TestServer one;
+    private TestServer two;
 
     @BeforeEach
     void start() throws IOException {
-        one = new InProcessServerFixture(folder.resolve("one"));
-        two = new InProcessServerFixture(folder.resolve("two"));
+        one = TestServer.restarting(folder.resolve("one"));
+        two = TestServer.restarting(folder.resolve("two"));
         one.redis("SET", "a", "1");
     }
 
@@ -64,7 +65,7 @@ class ReplicationServerTest {
         one.close();
     }
 
-    private static JsonNode follow(InProcessServerFixture server, String address) {
+    private static JsonNode follow(TestServer server, String address) {
         return server.ask("POST /api/v1/replication/follow {\"address\": \"" + address + "\"}");
     }
 
@@ -207,7 +208,7 @@ class ReplicationServerTest {
     void aReplicaPublishesTheNotificationsOfItsPrimary() throws IOException {
         two.close();
         // Its log is hardly ever synced, and notifications do not wait for that.
-        two = new InProcessServerFixture(folder.resolve("two"), "persistence.fsync=os");
+        two = TestServer.restarting(folder.resolve("two"), "persistence.fsync=os");
         followWithRedis();
         try (RespClient primary = subscribed(one);
                 RespClient replica = subscribed(two)) {
@@ -226,7 +227,7 @@ class ReplicationServerTest {
         }
     }
 
-    private static RespClient subscribed(InProcessServerFixture server) throws IOException {
+    private static RespClient subscribed(TestServer server) throws IOException {
         assertThat(server.redis("CONFIG", "SET", "notify-keyspace-events", "EA"))
                 .isEqualTo("OK");
         RespClient subscriber = new RespClient(server.respPort());
@@ -268,7 +269,7 @@ class ReplicationServerTest {
     }
 
     /** The error that REPLICAOF answers. */
-    private static String refusal(InProcessServerFixture server, String address) {
+    private static String refusal(TestServer server, String address) {
         int colon = address.lastIndexOf(':');
         Object reply = server.redis("REPLICAOF", address.substring(0, colon), address.substring(colon + 1));
         return reply instanceof ErrorReply(String message) ? message : "no error: " + reply;
@@ -284,8 +285,7 @@ class ReplicationServerTest {
                 .asText()
                 .equals(name));
         two.awaitCopyOf(one);
-        try (InProcessServerFixture other =
-                new InProcessServerFixture(folder.resolve("other"), "replication.name=two")) {
+        try (TestServer other = TestServer.restarting(folder.resolve("other"), "replication.name=two")) {
             assertThat(refusal(other, one.address())).contains("another replica has the name two");
         }
     }
@@ -310,8 +310,7 @@ class ReplicationServerTest {
     @Test
     void aServerStartsWithoutItsPortForReplicas() throws IOException {
         String taken = one.address().replaceFirst(".*:", "");
-        try (InProcessServerFixture third =
-                new InProcessServerFixture(folder.resolve("third"), "replication.port=" + taken)) {
+        try (TestServer third = TestServer.restarting(folder.resolve("third"), "replication.port=" + taken)) {
             assertThat(third.redis("SET", "a", "1")).isEqualTo("OK");
             assertThat(refusal(two, "127.0.0.1:" + third.respPort())).contains("it accepts no replicas");
         }
@@ -320,7 +319,7 @@ class ReplicationServerTest {
     @Test
     void aPrimaryThatStopsLetsItsReplicaCatchUp() throws IOException {
         one.close();
-        one = new InProcessServerFixture(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
+        one = TestServer.restarting(folder.resolve("one"), "replication.bytes_per_second_max=1mb");
         followWithRedis();
         String large = "x".repeat(500_000);
         for (int i = 0; i < 5; i++) {
@@ -349,11 +348,9 @@ class ReplicationServerTest {
     @Test
     void aServerWithAccountsOrWithoutALogSaysWhyItRefusesReplicas() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
-        try (InProcessServerFixture guarded =
-                        new InProcessServerFixture(folder.resolve("guarded"), "auth.admin_key_file=" + key);
+        try (TestServer guarded = TestServer.restarting(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());
-                InProcessServerFixture memory =
-                        new InProcessServerFixture(folder.resolve("memory"), "persistence.enabled=false")) {
+                TestServer memory = TestServer.restarting(folder.resolve("memory"), "persistence.enabled=false")) {
             assertThat(administrator.call("AUTH", "key-of-the-administrator")).isEqualTo("OK");
 
             assertThat(refusal(two, "127.0.0.1:" + administrator.call("REPLCONF", "SYNAP-PORT")))
@@ -365,7 +362,7 @@ class ReplicationServerTest {
     @Test
     void aReplicaCountsTheKeysThatItsPrimaryEvicts() throws IOException {
         one.close();
-        one = new InProcessServerFixture(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
+        one = TestServer.restarting(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
         followWithRedis();
         for (int i = 0; i < 100; i++) {
             assertThat(one.redis("SET", "large" + i, "x".repeat(250_000))).isEqualTo("OK");
@@ -390,7 +387,7 @@ class ReplicationServerTest {
     @Test
     void aServerWithoutItsDataCannotBecomeAPrimary() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                InProcessServerFixture empty = new InProcessServerFixture(
+                TestServer empty = TestServer.restarting(
                         folder.resolve("empty"), "replication.follow=127.0.0.1:" + silent.getLocalPort())) {
             assertThat(empty.ask("GET /api/v1/replication").path("role").asText())
                     .isEqualTo("loading");

@@ -6,8 +6,9 @@ import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.core.tls.TestCertificateAuthority;
-import io.synap.server.process.RespClient.ErrorReply;
 import io.synap.server.process.SealedRoom;
+import io.synap.server.testkit.RespClient.ErrorReply;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -45,29 +46,27 @@ class ReplicationTlsTest {
         authority.issue("replica", DAYS);
     }
 
-    private InProcessServerFixture start(String name, TestCertificateAuthority issuer, String... settings)
-            throws IOException {
+    private TestServer start(String name, TestCertificateAuthority issuer, String... settings) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "tls.replication=true",
                 "tls.certificate=" + issuer.file(name + ".crt"),
                 "tls.key=" + issuer.file(name + ".key"),
                 "tls.primary_ca=" + authority.authority()));
         all.addAll(List.of(settings));
-        return new InProcessServerFixture(folder.resolve("data-" + name), all.toArray(String[]::new));
+        return TestServer.restarting(folder.resolve("data-" + name), all.toArray(String[]::new));
     }
 
-    private static @Nullable Object follow(
-            InProcessServerFixture replica, String host, InProcessServerFixture primary) {
+    private static @Nullable Object follow(TestServer replica, String host, TestServer primary) {
         return replica.redis("REPLICAOF", host, primary.address().replaceFirst(".*:", ""));
     }
 
     /** A stall ends an attempt with the timeout of REPLICAOF, which changes nothing. */
-    private static void startFollowing(InProcessServerFixture replica, InProcessServerFixture primary) {
+    private static void startFollowing(TestServer replica, TestServer primary) {
         TimingRetries.untilOnePasses(
                 _ -> assertThat(follow(replica, "localhost", primary)).isEqualTo("OK"));
     }
 
-    private static String refusal(InProcessServerFixture replica, String host, InProcessServerFixture primary) {
+    private static String refusal(TestServer replica, String host, TestServer primary) {
         return follow(replica, host, primary) instanceof ErrorReply(String message) ? message : "no error";
     }
 
@@ -76,11 +75,11 @@ class ReplicationTlsTest {
         TestCertificateAuthority other = new TestCertificateAuthority(Files.createDirectory(folder.resolve("other")));
         other.issue("unknown", DAYS);
         authority.issue("expired", Duration.ofDays(-1));
-        try (InProcessServerFixture replica = start("replica", authority);
-                InProcessServerFixture primary = start("primary", authority);
-                InProcessServerFixture unknown = start("unknown", other);
-                InProcessServerFixture expired = start("expired", authority);
-                InProcessServerFixture plain = new InProcessServerFixture(folder.resolve("plain"))) {
+        try (TestServer replica = start("replica", authority);
+                TestServer primary = start("primary", authority);
+                TestServer unknown = start("unknown", other);
+                TestServer expired = start("expired", authority);
+                TestServer plain = TestServer.restarting(folder.resolve("plain"))) {
             // A stall ends an attempt with the timeout of REPLICAOF. The certificates are for localhost.
             TimingRetries.untilOnePasses(_ -> {
                 assertThat(refusal(replica, "127.0.0.1", primary)).contains("its certificate is refused", "127.0.0.1");
@@ -94,12 +93,12 @@ class ReplicationTlsTest {
 
     @Test
     void aReplicaShowsItsCertificateIfThePrimaryAsks() throws Exception {
-        try (InProcessServerFixture primary = start(
+        try (TestServer primary = start(
                         "primary",
                         authority,
                         "tls.client_certificates=required",
                         "tls.client_ca=" + authority.authority());
-                InProcessServerFixture replica = start("replica", authority)) {
+                TestServer replica = start("replica", authority)) {
             primary.redis("SET", "a", "1");
             startFollowing(replica, primary);
             replica.awaitCopyOf(primary);
@@ -111,12 +110,12 @@ class ReplicationTlsTest {
     @Tag("nightly")
     void historyFilesAreCopiedAndRepaired() throws Exception {
         Path replicaData = folder.resolve("data-replica");
-        try (InProcessServerFixture primary = start(
+        try (TestServer primary = start(
                         "primary",
                         authority,
                         "tls.client_certificates=required",
                         "tls.client_ca=" + authority.authority());
-                InProcessServerFixture replica = start("replica", authority)) {
+                TestServer replica = start("replica", authority)) {
             SealedRoom room = new SealedRoom("room", primary::redis);
             room.append(primary::redis, 3);
 
@@ -126,7 +125,7 @@ class ReplicationTlsTest {
             SealedRoom.damage(SealedRoom.file(replicaData, files.getFirst()));
 
             room.assertServedBy(replica::redis);
-            assertThat(TestServer.persistence(replica.server()).recovery().snapshot())
+            assertThat(replica.persistence().recovery().snapshot())
                     .as("a full sync")
                     .isPresent();
         }
@@ -134,7 +133,7 @@ class ReplicationTlsTest {
 
     @Test
     void replicasGetARenewedCertificate() throws Exception {
-        try (InProcessServerFixture primary = start("primary", authority)) {
+        try (TestServer primary = start("primary", authority)) {
             int port = Integer.parseInt(primary.address().replaceFirst(".*:", ""));
             BigInteger first = serial(port);
             authority.issue("primary", DAYS);

@@ -9,14 +9,12 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.EOFException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,20 +23,14 @@ import org.junit.jupiter.api.Test;
 
 /** The server's limits on requests, with the preset for the internet: 100 requests in 15 minutes from one address. */
 final class RequestLimitTest {
-    private static SynapServer start(String... sets) throws Exception {
+    private static TestServer start(String... sets) throws Exception {
         List<String> all = new ArrayList<>(List.of("persistence.enabled=false", "http.port=0", "resp.port=0"));
         all.addAll(List.of(sets));
         return TestServer.start(SynapConfig.load(null, Map.of(), all));
     }
 
-    private static HttpResponse<String> get(SynapServer server, String path) throws Exception {
-        int port = TestServer.httpPort(server);
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            return http.send(
-                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                            .build(),
-                    BodyHandlers.ofString());
-        }
+    private static HttpResponse<String> get(TestServer server, String path) throws Exception {
+        return TestHttpClient.sendOnce(server.request(path));
     }
 
     private static String header(HttpResponse<String> response, String name) {
@@ -47,7 +39,7 @@ final class RequestLimitTest {
 
     @Test
     void connectionsOfOneAddressShareTheirLimit() throws Exception {
-        SynapServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
+        TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {
             for (int i = 0; i < 9; i++) {
@@ -83,7 +75,7 @@ final class RequestLimitTest {
 
     @Test
     void aCommandThatTheFastPathLeavesToTheParserCountsOnce() throws Exception {
-        SynapServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
+        TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {
             assertThat(redis.call("HSET", "hash", "f", "v")).isEqualTo(1L);
@@ -104,7 +96,7 @@ final class RequestLimitTest {
 
     @Test
     void withoutLimitsNothingIsCounted() throws Exception {
-        SynapServer server = start();
+        TestServer server = start();
         try (Closeable _ = server::close) {
             assertThat(header(get(server, "/api/v1/kv/k/exists"), "RateLimit")).isEmpty();
         }
@@ -113,7 +105,7 @@ final class RequestLimitTest {
     /** A command in steps, such as KEYS on many keys, counts once. */
     @Test
     void aLongCommandCountsOnce() throws Exception {
-        SynapServer server =
+        TestServer server =
                 start("rate_limit.enabled=true", "rate_limit.requests_per_second=1", "rate_limit.burst_size=1000000");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {

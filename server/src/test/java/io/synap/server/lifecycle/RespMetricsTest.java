@@ -3,14 +3,12 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +28,7 @@ class RespMetricsTest {
                         "resp.connections_max=1",
                         "persistence.enabled=false",
                         "metrics.host=false"));
-        SynapServer server = TestServer.start(config);
+        TestServer server = TestServer.start(config);
         try (RespClient client = new RespClient(server.respPort())) {
             for (String command : List.of(
                     "SET a 1", "GET a", "GET none", "GETRANGE none 0 1", "STRLEN none", "TTL none", "GETDEL none")) {
@@ -77,7 +75,7 @@ class RespMetricsTest {
                         "persistence.enabled=false",
                         "metrics.host=false",
                         "pubsub.subscriptions_max=2"));
-        SynapServer server = TestServer.start(config);
+        TestServer server = TestServer.start(config);
         try (RespClient subscriber = new RespClient(server.respPort());
                 RespClient publisher = new RespClient(server.respPort())) {
             subscriber.call("SUBSCRIBE", "news");
@@ -111,11 +109,7 @@ class RespMetricsTest {
         }
     }
 
-    private static String scrape(SynapServer server) throws Exception {
-        URI page = URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/metrics");
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            return http.send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
-                    .body();
-        }
+    private static String scrape(TestServer server) throws Exception {
+        return TestHttpClient.sendOnce(server.request("/metrics")).body();
     }
 }

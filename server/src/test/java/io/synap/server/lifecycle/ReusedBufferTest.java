@@ -12,7 +12,8 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.http.RawHttpConnection;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -94,8 +95,8 @@ final class ReusedBufferTest {
         private final RespClient redis;
         private RawHttpConnection http;
 
-        Client(SynapServer server) throws IOException {
-            address = TestServer.httpAddress(server);
+        Client(TestServer server) throws IOException {
+            address = server.httpAddress();
             redis = new RespClient(server.respPort(), 60_000);
             http = new RawHttpConnection(address);
         }
@@ -140,7 +141,7 @@ final class ReusedBufferTest {
     void noReplyHasTheDataOfAnEarlierRequest() throws IOException {
         List<String> leaks = new ArrayList<>();
         Set<String> withoutData = new TreeSet<>();
-        SynapServer server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
+        TestServer server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
         try (Client owner = new Client(server);
                 Client other = new Client(server)) {
             other.store(NO_DATA, "");

@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -24,9 +25,9 @@ class ScriptReplicationTest {
     @Test
     void replicaAndRestartHaveEffectsAndLibraries() throws Exception {
         Object random;
-        try (InProcessServerFixture primary =
-                        new InProcessServerFixture(folder.resolve("one"), SMALL_FILES, "scripts.time_millis_max=1000");
-                InProcessServerFixture replica = new InProcessServerFixture(folder.resolve("two"), SMALL_FILES)) {
+        try (TestServer primary =
+                        TestServer.restarting(folder.resolve("one"), SMALL_FILES, "scripts.time_millis_max=1000");
+                TestServer replica = TestServer.restarting(folder.resolve("two"), SMALL_FILES)) {
             primary.redis("FUNCTION", "LOAD", LIBRARY.replace("NAME", "first"));
             assertThat(replica.redis("FUNCTION", "LIST")).isEqualTo(List.of());
             replica.ask("POST /api/v1/replication/follow {\"address\":\"" + primary.address() + "\",\"replace\":true}");
@@ -49,7 +50,7 @@ class ScriptReplicationTest {
             Eventually.holds(
                     () -> Objects.equals(replica.redis("FCALL", "second", "1", "r"), primary.redis("GET", "r")));
         }
-        try (InProcessServerFixture restarted = new InProcessServerFixture(folder.resolve("one"), SMALL_FILES)) {
+        try (TestServer restarted = TestServer.restarting(folder.resolve("one"), SMALL_FILES)) {
             assertThat(restarted.redis("FCALL", "second", "1", "r")).isEqualTo(random);
             assertThat(restarted.redis("FCALL", "first", "0")).asString().contains("Function not found");
         }

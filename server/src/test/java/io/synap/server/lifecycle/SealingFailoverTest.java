@@ -7,6 +7,8 @@ import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,22 +37,20 @@ class SealingFailoverTest {
 
     @Test
     void promotedReplicaSeals() throws IOException {
-        try (var primary = new InProcessServerFixture(folder.resolve("one"));
-                var replica =
-                        new InProcessServerFixture(folder.resolve("two"), "replication.follow=" + primary.address())) {
+        try (var primary = TestServer.restarting(folder.resolve("one"));
+                var replica = TestServer.restarting(folder.resolve("two"), "replication.follow=" + primary.address())) {
             replica.awaitCopyOf(primary);
-            fillDisk(TestServer.node(primary.server()));
+            fillDisk(primary.node());
             for (int i = 1; i <= 4; i++) {
                 assertThat(primary.redis("XADD", "r", i + "-0", "v", LARGE)).isEqualTo(i + "-0");
             }
             assertThat(primary.redis("SCONFIGURE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
             replica.awaitCopyOf(primary);
-            assertThat(TestServer.node(replica.server()).engine().runs()).isEmpty();
+            assertThat(replica.node().engine().runs()).isEmpty();
 
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
 
-            Eventually.until(
-                    () -> store(TestServer.node(replica.server())).stats().files() > 0);
+            Eventually.until(() -> store(replica.node()).stats().files() > 0);
             assertThat(replica.redis("XRANGE", "r", "1", "1")).isEqualTo(List.of(List.of("1-0", List.of("v", LARGE))));
         }
     }
@@ -58,10 +58,10 @@ class SealingFailoverTest {
     @Test
     @Tag("nightly")
     void nextLeaderSealsOnAllMembers() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String first = cluster.leader();
             Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));
-            InProcessCluster.VOTERS.forEach(each -> fillDisk(cluster.node(each)));
+            ThreeVoterCluster.VOTERS.forEach(each -> fillDisk(cluster.node(each)));
             var _ = cluster.request(first, "PUT", "/streams/r", "{}").join();
             for (int i = 0; i < 4; i++) {
                 var _ = cluster.request(first, "POST", "/streams/r/events", "{'data':'" + LARGE + "'}")
@@ -73,9 +73,9 @@ class SealingFailoverTest {
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());
-            InProcessCluster.VOTERS.forEach(each -> store(cluster.node(each)).change(RunStoreOptions.defaults()));
+            ThreeVoterCluster.VOTERS.forEach(each -> store(cluster.node(each)).change(RunStoreOptions.defaults()));
 
-            for (String member : InProcessCluster.VOTERS) {
+            for (String member : ThreeVoterCluster.VOTERS) {
                 Eventually.until(() -> store(cluster.node(member)).stats().files() > 0);
             }
         }

@@ -4,11 +4,11 @@ import static io.synap.protocol.operation.EpochSequenceNumbers.SKIPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,15 +21,10 @@ final class SequenceCarryTest {
     @Test
     void watchRecoveryAndReplicasContinueAndChangesAreCounted(@TempDir Path folder) throws IOException {
         String small = "persistence.segment_bytes=4mb";
-        try (InProcessServerFixture one = new InProcessServerFixture(folder.resolve("one"), small);
-                InProcessServerFixture two = new InProcessServerFixture(folder.resolve("two"), small);
+        try (TestServer one = TestServer.restarting(folder.resolve("one"), small);
+                TestServer two = TestServer.restarting(folder.resolve("two"), small);
                 RespClient watcher = new RespClient(one.respPort())) {
-            NodeStorage storage = one.server().storage();
-            ShardSequenceJump.to(
-                    SKIPPED - 3,
-                    "hot",
-                    storage.node(),
-                    Objects.requireNonNull(storage.persistence()).log());
+            ShardSequenceJump.to(SKIPPED - 3, "hot", one.node(), one.log());
             one.redis("INCR", "hot");
             one.redis("SAVE");
             two.redis("REPLICAOF", "127.0.0.1", Integer.toString(one.respPort()));
@@ -48,7 +43,7 @@ final class SequenceCarryTest {
             Eventually.until(() -> List.of("master", 3L, replicas).equals(one.redis("ROLE")));
             assertThat(one.redis("INFO", "persistence")).asString().contains("rdb_changes_since_last_save:5\r");
         }
-        try (InProcessServerFixture again = new InProcessServerFixture(folder.resolve("one"), small)) {
+        try (TestServer again = TestServer.restarting(folder.resolve("one"), small)) {
             assertThat(again.redis("INCR", "hot")).isEqualTo(7L);
         }
     }

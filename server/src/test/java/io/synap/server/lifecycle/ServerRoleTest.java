@@ -25,7 +25,9 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -70,7 +72,7 @@ final class ServerRoleTest {
         silent.close();
     }
 
-    private SynapServer start(String... sets) throws IOException {
+    private TestServer start(String... sets) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "persistence.dir=" + folder.resolve("data" + sets.length),
                 "http.port=0",
@@ -81,23 +83,23 @@ final class ServerRoleTest {
     }
 
     /** A server that waits for the data of its primary. */
-    private SynapServer startLoading(String... sets) throws IOException {
+    private TestServer startLoading(String... sets) throws IOException {
         String[] all = Arrays.copyOf(sets, sets.length + 1);
         all[sets.length] = "replication.follow=127.0.0.1:" + silent.getLocalPort();
-        SynapServer server = start(all);
-        server.storage().node().setPrimaryAddress("10.0.0.1:6379");
+        TestServer server = start(all);
+        server.node().setPrimaryAddress("10.0.0.1:6379");
         return server;
     }
 
-    private SynapServer startReplica(String... sets) throws IOException {
-        SynapServer server = startLoading(sets);
-        server.storage().node().become(ReplicationRole.REPLICA);
+    private TestServer startReplica(String... sets) throws IOException {
+        TestServer server = startLoading(sets);
+        server.node().become(ReplicationRole.REPLICA);
         return server;
     }
 
-    private static long operations(SynapServer server) {
+    private static long operations(TestServer server) {
         return IntStream.range(0, HashSlots.SHARDS)
-                .mapToLong(server.storage().engine()::sequence)
+                .mapToLong(server.engine()::sequence)
                 .sum();
     }
 
@@ -119,12 +121,12 @@ final class ServerRoleTest {
     @Test
     void everyTransportRefusesWhatTheRoleDoesNotAllow() throws Exception {
         List<String> wrong = new ArrayList<>();
-        SynapServer server = startLoading();
+        TestServer server = startLoading();
         try (Closeable _ = server::close) {
             for (ReplicationRole role :
                     List.of(ReplicationRole.LOADING, ReplicationRole.REPLICA, ReplicationRole.PRIMARY)) {
                 if (role != ReplicationRole.LOADING) {
-                    server.storage().node().become(role);
+                    server.node().become(role);
                 }
                 for (CommandSpec spec : CommandCatalogue.ALL) {
                     if (!spec.redisName().isEmpty() && !CHANGE_ROLE.contains(spec.redisName())) {
@@ -134,7 +136,7 @@ final class ServerRoleTest {
                         }
                     }
                 }
-                String http = TestServer.httpAddress(server);
+                String http = server.httpAddress();
                 try (SynapClient remote = SynapClient.connect(http);
                         SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
                     for (SynapClient client : List.of(remote, embedded)) {
@@ -147,7 +149,7 @@ final class ServerRoleTest {
         assertThat(wrong).isEmpty();
     }
 
-    private static String overRedis(SynapServer server, CommandSpec spec) throws IOException {
+    private static String overRedis(TestServer server, CommandSpec spec) throws IOException {
         String[] request = new String[Math.max(2, Math.abs(spec.arity()))];
         Arrays.fill(request, "1");
         request[0] = spec.redisName();
@@ -173,7 +175,7 @@ final class ServerRoleTest {
     /** Some write although others of the same name do not. */
     @Test
     void aReplicaRefusesEveryFormOfACommandThatWrites() throws Exception {
-        SynapServer server = startReplica();
+        TestServer server = startReplica();
         try (Closeable _ = server::close;
                 RespClient client = new RespClient(server.respPort());
                 SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
@@ -192,15 +194,15 @@ final class ServerRoleTest {
 
     @Test
     void aServerThatIsLoadingIsNotReady() throws Exception {
-        SynapServer server = startLoading();
+        TestServer server = startLoading();
         try (Closeable _ = server::close;
-                JsonClient http = new JsonClient()) {
+                TestHttpClient http = new TestHttpClient()) {
             assertThat(http.ask(server, "GET /health").toString()).contains("\"ready\":false,\"reason\":\"loading\"");
             assertThat(http.ask(server, "GET /health/ready").get("http_status").intValue())
                     .isEqualTo(503);
             assertThat(http.ask(server, "GET /api/v1/info").has("server")).isTrue();
             assertThat(http.ask(server, "GET /metrics").textValue()).contains("synap_");
-            server.storage().node().become(ReplicationRole.REPLICA);
+            server.node().become(ReplicationRole.REPLICA);
             assertThat(http.ask(server, "GET /health").toString()).endsWith("\"ready\":true}");
         }
     }
@@ -208,8 +210,8 @@ final class ServerRoleTest {
     /** The setting makes the server one that other machines can reach. */
     @Test
     void aReplicaLetsNobodyInUntilItHasReceivedAccounts() throws Exception {
-        SynapServer primary = start();
-        SynapServer replica = startReplica("http.trusted_proxies=127.0.0.1");
+        TestServer primary = start();
+        TestServer replica = startReplica("http.trusted_proxies=127.0.0.1");
         try (Closeable _ = primary::close;
                 Closeable _ = replica::close;
                 RespClient administrator = new RespClient(primary.respPort());
@@ -228,7 +230,7 @@ final class ServerRoleTest {
 
     @Test
     void clientsOfAReplicaWaitForWhatThePrimarySends() throws Exception {
-        SynapServer replica = startReplica();
+        TestServer replica = startReplica();
         try (Closeable _ = replica::close;
                 RespClient client = new RespClient(replica.respPort())) {
             Bytes room = Bytes.utf8("room");
@@ -237,7 +239,7 @@ final class ServerRoleTest {
             client.send("XREAD", "BLOCK", "0", "STREAMS", "room", "$");
             client.flush();
             int shard = HashSlots.shardOf(room.toArray());
-            Eventually.until(() -> replica.storage().node().waiters().count(shard) == 1);
+            Eventually.until(() -> replica.node().waiters().count(shard) == 1);
             NewEvent event = new NewEvent(
                     new EventId(EventId.Kind.AUTOMATIC, 0, 0),
                     List.of(new Field(Bytes.utf8("field"), Bytes.utf8("value"))));
@@ -249,7 +251,7 @@ final class ServerRoleTest {
     /** Another server on the machine can have it: most servers have no replicas. */
     @Test
     void aServerStartsWithoutThePortForReplicas() throws Exception {
-        SynapServer server = start("replication.port=" + silent.getLocalPort());
+        TestServer server = start("replication.port=" + silent.getLocalPort());
         try (Closeable _ = server::close;
                 RespClient client = new RespClient(server.respPort())) {
             assertThat(client.call("SET", "key", "value")).isEqualTo("OK");
@@ -257,9 +259,8 @@ final class ServerRoleTest {
     }
 
     /** Applies the records of one server to another. */
-    private static void replay(SynapServer from, SynapServer to) {
-        from.storage()
-                .node()
+    private static void replay(TestServer from, TestServer to) {
+        from.node()
                 .records()
                 .all()
                 .forEach((name, record) -> replay(
@@ -270,12 +271,12 @@ final class ServerRoleTest {
     }
 
     /** Applies an operation as if a primary had sent it. */
-    private static void replay(SynapServer to, Bytes name, Operation sent) {
+    private static void replay(TestServer to, Bytes name, Operation sent) {
         OperationBatch batch = new OperationBatch();
         batch.add(sent);
         long operation = batch.operation(0);
         int shard = HashSlots.shardOf(name.toArray());
-        DataNode node = to.storage().node();
+        DataNode node = to.node();
         node.replay(new WalRecordBuilder()
                 .begin(node.time().now())
                 .add(shard, node.engine().sequence(shard) + 1, operation, EncodedOperation.length(operation)));

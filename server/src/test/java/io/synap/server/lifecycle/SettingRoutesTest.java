@@ -2,12 +2,9 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.process.RespClient;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -18,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** An operator changes settings and reads the slow log over HTTP. */
 @Timeout(60)
 class SettingRoutesTest {
-    private static SynapServer server;
+    private static TestServer server;
 
     @BeforeAll
     static void start(@TempDir Path data) throws Exception {
@@ -56,14 +53,7 @@ class SettingRoutesTest {
 
     /** The status and the body, with single quotes. */
     private static String send(String method, String path, String body) throws Exception {
-        URI uri = URI.create("http://" + TestServer.httpAddress(server) + "/api/v1" + path);
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            var answer = http.send(
-                    HttpRequest.newBuilder(uri)
-                            .method(method, BodyPublishers.ofString(body))
-                            .build(),
-                    BodyHandlers.ofString());
-            return answer.statusCode() + " " + answer.body().replace('"', '\'');
-        }
+        var answer = TestHttpClient.sendOnce(server.request("/api/v1" + path).method(method, body));
+        return answer.statusCode() + " " + answer.body().replace('"', '\'');
     }
 }

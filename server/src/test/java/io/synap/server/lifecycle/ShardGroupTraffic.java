@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,7 +15,7 @@ record ShardGroupTraffic(String metrics) {
             URLConnection scrape = URI.create("http://127.0.0.1:" + httpPort + "/metrics")
                     .toURL()
                     .openConnection();
-            scrape.setRequestProperty("Authorization", "Bearer " + InProcessCluster.KEY);
+            scrape.setRequestProperty("Authorization", "Bearer " + ThreeVoterCluster.KEY);
             try (InputStream page = scrape.getInputStream()) {
                 return new ShardGroupTraffic(new String(page.readAllBytes(), StandardCharsets.UTF_8));
             }

@@ -9,7 +9,8 @@ import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class SlicedWritesTest {
     @TempDir
     Path folder;
 
-    private SynapServer server;
+    private TestServer server;
     private RespClient client;
     private RespClient other;
 
@@ -65,7 +66,7 @@ class SlicedWritesTest {
     }
 
     private Shard shardOf(String key) {
-        return TestServer.node(server).engine().shard(HashSlots.shardOf(key.getBytes(StandardCharsets.UTF_8)));
+        return server.node().engine().shard(HashSlots.shardOf(key.getBytes(StandardCharsets.UTF_8)));
     }
 
     private <T> T inShardOf(String key, Function<Shard, T> reader) {
@@ -170,7 +171,7 @@ class SlicedWritesTest {
 
     @Test
     void aLaterCommandOfTheSameClientWaitsForTheWrite() throws IOException {
-        try (SynapClient remote = SynapClient.connect(TestServer.httpAddress(server));
+        try (SynapClient remote = SynapClient.connect(server.httpAddress());
                 SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
             for (SynapClient each : List.of(remote, embedded)) {
                 call(client, "FLUSHALL");
@@ -252,7 +253,7 @@ class SlicedWritesTest {
     void aPurgeOfManyDeadLettersCountsAllOfThem() throws IOException {
         addEvents();
         Arguments group = new Arguments().text("room", "r").text("group", "g");
-        try (SynapClient remote = SynapClient.connect(TestServer.httpAddress(server))) {
+        try (SynapClient remote = SynapClient.connect(server.httpAddress())) {
             Arguments settings = group.copy()
                     .text("from", "first")
                     .integer("lease_ms", 1)

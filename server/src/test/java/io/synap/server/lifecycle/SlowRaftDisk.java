@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,8 @@ final class SlowRaftDisk implements AutoCloseable {
 
     private final CompletableFuture<Boolean> repaired = new CompletableFuture<>();
 
-    SlowRaftDisk(InProcessCluster cluster, List<String> members, long flushMillis) throws ReflectiveOperationException {
+    SlowRaftDisk(ThreeVoterCluster cluster, List<String> members, long flushMillis)
+            throws ReflectiveOperationException {
         LongSupplier delayed = () -> {
             var _ = repaired.copy()
                     .completeOnTimeout(false, flushMillis, TimeUnit.MILLISECONDS)
@@ -23,7 +25,7 @@ final class SlowRaftDisk implements AutoCloseable {
             return System.nanoTime();
         };
         for (String member : members) {
-            Object owner = cluster.member(member).server();
+            Object owner = cluster.member(member).instance();
             for (String name : List.of("membership", "raftNode", "stateMachine", "directorySyncer")) {
                 owner = field(owner, name).get(owner);
             }

@@ -22,7 +22,8 @@ import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.kv.KeyspaceMetrics;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.http.PausableFsyncFiles;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -52,8 +53,8 @@ final class StorageMetricsTest {
 
     @Test
     void storeMetricsAreShownByShardAndType() throws Exception {
-        SynapServer server = TestServer.start("persistence.enabled=false");
-        DataNode node = TestServer.node(server);
+        TestServer server = TestServer.start("persistence.enabled=false");
+        DataNode node = server.node();
         try (RespClient client = new RespClient(server.respPort());
                 ExpirySweeper expiry = new ExpirySweeper(node, 100, 10)) {
             client.call("MSET", "{a}1", "x", "{a}2", "y");

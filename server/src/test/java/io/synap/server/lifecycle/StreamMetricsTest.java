@@ -4,15 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +23,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class StreamMetricsTest {
 
-    private SynapServer server = start();
+    private TestServer server = start();
 
-    private static SynapServer start(String... more) {
+    private static TestServer start(String... more) {
         List<String> sets = new ArrayList<>(
                 List.of("http.port=0", "resp.port=0", "persistence.enabled=false", "metrics.host=false"));
         sets.addAll(List.of(more));
@@ -52,15 +50,8 @@ class StreamMetricsTest {
     }
 
     private String http(String method, String path, String json) throws Exception {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + path))
-                .header("content-type", "application/json")
-                .method(
-                        method,
-                        json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(json.replace('\'', '"')));
-        try (HttpClient client = HttpClient.newHttpClient()) {
-            return client.send(request.build(), BodyHandlers.ofString()).body();
-        }
+        TestRequest request = server.request(path).asJson().method(method, json.replace('\'', '"'));
+        return TestHttpClient.sendOnce(request).body();
     }
 
     private String metrics() throws Exception {

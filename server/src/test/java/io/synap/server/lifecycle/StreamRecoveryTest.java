@@ -3,7 +3,8 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +31,7 @@ class StreamRecoveryTest {
     @ValueSource(booleans = {false, true})
     void nothingOfARoomIsLostByARestart(boolean snapshot) throws Exception {
         List<Object> before = new ArrayList<>();
-        SynapServer server = TestServer.start(config());
+        TestServer server = TestServer.start(config());
         try (RespClient client = new RespClient(server.respPort())) {
             for (int i = 1; i <= 500; i++) {
                 client.call("XADD", "room", "7-" + i, "event", "e", "data", "x".repeat(i));
@@ -55,7 +56,7 @@ class StreamRecoveryTest {
             server.close();
         }
         List<Object> after = new ArrayList<>();
-        SynapServer again = TestServer.start(config());
+        TestServer again = TestServer.start(config());
         try (RespClient client = new RespClient(again.respPort())) {
             ask(client, after);
             assertThat(after).isEqualTo(before);

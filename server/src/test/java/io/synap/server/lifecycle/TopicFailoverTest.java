@@ -1,10 +1,12 @@
 package io.synap.server.lifecycle;
 
-import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static io.synap.server.testkit.ThreeVoterCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.ThreeVoterCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,8 +20,8 @@ class TopicFailoverTest {
 
     @Test
     void followerServesTheTopicBeforeAndAfterAFailover(@TempDir Path folder) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(folder);
-                InProcessServerFixture _ = cluster.addGroupWith("orders/1")) {
+        try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
+                TestServer _ = cluster.addGroupWith("orders/1")) {
             String leader = cluster.leader();
             String follower = cluster.followers().getFirst();
             JsonWebSocketClient requests = cluster.socket(follower, "/ws");

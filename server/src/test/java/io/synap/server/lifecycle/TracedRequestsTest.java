@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import static java.net.http.HttpRequest.BodyPublishers.noBody;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,13 +16,11 @@ import io.synap.server.TimingRetries;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.RequestTracer;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -50,12 +47,12 @@ class TracedRequestsTest {
     private static final SdkTracerProvider tracers = SdkTracerProvider.builder()
             .addSpanProcessor(SimpleSpanProcessor.create(exported))
             .build();
-    private static SynapServer server;
+    private static TestServer server;
     private static String address = "";
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = TestServer.start(
+        server = TestServer.of(ServerInternals.start(
                 LoadedConfig.of(SynapConfig.load(
                         null,
                         Map.of(),
@@ -66,8 +63,8 @@ class TracedRequestsTest {
                                 "persistence.fsync=always"))),
                 Clock.systemUTC(),
                 List.of(),
-                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null));
-        address = TestServer.httpAddress(server);
+                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null)));
+        address = server.httpAddress();
     }
 
     @AfterAll
@@ -82,15 +79,10 @@ class TracedRequestsTest {
     }
 
     private static String send(String method, String path, String body) throws IOException, InterruptedException {
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            return http.send(
-                            HttpRequest.newBuilder(URI.create("http://" + address + path))
-                                    .method(method, body.isEmpty() ? noBody() : BodyPublishers.ofString(body))
-                                    .headers("content-type", "application/json", "traceparent", TRACEPARENT)
-                                    .build(),
-                            BodyHandlers.ofString())
-                    .body();
-        }
+        return TestHttpClient.sendOnce(TestRequest.to("http://" + address + path)
+                        .method(method, body)
+                        .headers("content-type", "application/json", "traceparent", TRACEPARENT))
+                .body();
     }
 
     /** The span of this name, which ends just after its reply. */
@@ -204,12 +196,9 @@ class TracedRequestsTest {
     }
 
     private static String openMetrics() {
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            return http.send(
-                            HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
-                                    .header("accept", "application/openmetrics-text")
-                                    .build(),
-                            BodyHandlers.ofString())
+        try (TestHttpClient http = new TestHttpClient()) {
+            return http.send(TestRequest.to("http://" + address + "/metrics")
+                            .header("accept", "application/openmetrics-text"))
                     .body();
         } catch (IOException | InterruptedException failed) {
             throw new IllegalStateException(failed);

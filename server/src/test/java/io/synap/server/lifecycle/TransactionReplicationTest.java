@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.log.WalWatermark;
 import io.synap.server.Eventually;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,8 +47,8 @@ class TransactionReplicationTest {
     @Test
     void transactionWhoseEndIsTornOffIsLostAsAWhole() throws IOException {
         Path torn = Files.createDirectory(folder.resolve("torn"));
-        try (InProcessServerFixture server =
-                        new InProcessServerFixture(folder.resolve("first"), SMALL_FILES, "persistence.fsync=always");
+        try (TestServer server =
+                        TestServer.restarting(folder.resolve("first"), SMALL_FILES, "persistence.fsync=always");
                 RespClient client = new RespClient(server.respPort())) {
             setAll(client, "1", "complete");
             // A torn write was never synced, so the watermark lies before it.
@@ -63,7 +64,7 @@ class TransactionReplicationTest {
             }
             Files.write(torn.resolve(WalWatermark.NAME), watermark);
         }
-        try (InProcessServerFixture server = new InProcessServerFixture(torn, SMALL_FILES)) {
+        try (TestServer server = TestServer.restarting(torn, SMALL_FILES)) {
             assertThat(server.redis("MGET", "a", "b", "last")).isEqualTo(List.of("1", "1", "complete"));
             assertThat(server.redis("XLEN", "room")).isEqualTo(1L);
         }
@@ -71,7 +72,7 @@ class TransactionReplicationTest {
 
     @Test
     void serverThatStopsLetsAScriptFinishItsWrites() throws IOException {
-        try (InProcessServerFixture server = new InProcessServerFixture(folder, SMALL_FILES);
+        try (TestServer server = TestServer.restarting(folder, SMALL_FILES);
                 RespClient writer = new RespClient(server.respPort())) {
             writer.send(
                     "EVAL",
@@ -80,7 +81,7 @@ class TransactionReplicationTest {
                     "0");
             writer.flush();
             // Before its write it could be killed.
-            Eventually.until(() -> TestServer.node(server.server()).engine().keyCount() == 1);
+            Eventually.until(() -> server.node().engine().keyCount() == 1);
             Eventually.until(
                     () -> String.valueOf(server.redis("SCRIPT", "KILL")).contains("UNKILLABLE"));
             try (RespClient other = new RespClient(server.respPort())) {
@@ -92,15 +93,15 @@ class TransactionReplicationTest {
                 stopped.join();
             }
         }
-        try (InProcessServerFixture server = new InProcessServerFixture(folder, SMALL_FILES)) {
+        try (TestServer server = TestServer.restarting(folder, SMALL_FILES)) {
             assertThat(server.redis("MGET", "a", "b")).isEqualTo(List.of("1", "1"));
         }
     }
 
     @Test
     void replicaShowsWholeTransactionsAndTellsItsClients() throws Exception {
-        try (InProcessServerFixture primary = new InProcessServerFixture(folder.resolve("one"), SMALL_FILES);
-                InProcessServerFixture replica = new InProcessServerFixture(folder.resolve("two"), SMALL_FILES)) {
+        try (TestServer primary = TestServer.restarting(folder.resolve("one"), SMALL_FILES);
+                TestServer replica = TestServer.restarting(folder.resolve("two"), SMALL_FILES)) {
             primary.redis("MSET", "a", "0", "b", "0");
             replica.ask("POST /api/v1/replication/follow {\"address\":\"" + primary.address() + "\",\"replace\":true}");
             replica.awaitCopyOf(primary);
@@ -126,8 +127,7 @@ class TransactionReplicationTest {
         }
     }
 
-    private static void writeAndRead(InProcessServerFixture primary, InProcessServerFixture replica)
-            throws IOException {
+    private static void writeAndRead(TestServer primary, TestServer replica) throws IOException {
         try (RespClient writer = new RespClient(primary.respPort());
                 RespClient reader = new RespClient(replica.respPort())) {
             for (int round = 1; round <= ROUNDS; round++) {

@@ -2,17 +2,17 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.core.limit.RequestHeapBudget;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
@@ -61,18 +61,17 @@ class UncommittedWritesTest {
     }
 
     private final DirtyReadDetector marks = new DirtyReadDetector();
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
     private final AtomicInteger leaders = new AtomicInteger();
     private final long requestMemory = RequestHeapBudget.OF_PROCESS.taken();
     private volatile boolean over;
-    private InProcessServerFixture server;
+    private TestServer server;
 
     @BeforeEach
     void start(@TempDir Path data) throws IOException {
-        Random lives = new Random(DelayedQuorum.SEED);
-        server = new InProcessServerFixture(
-                config -> TestServer.start(
+        Random lives = new Random(TestSeed.get());
+        server = TestServer.restarting(
+                config -> ServerInternals.start(
                         LoadedConfig.of(config),
                         Clock.systemUTC(),
                         List.of(),
@@ -101,7 +100,7 @@ class UncommittedWritesTest {
         List<Thread> running = new ArrayList<>();
         for (int i = 0; i < clients.size(); i++) {
             Client client = clients.get(i);
-            Random random = new Random(DelayedQuorum.SEED + 1 + i);
+            Random random = new Random(TestSeed.get() + 1 + i);
             running.add(Thread.ofVirtual().start(() -> run(client, random)));
         }
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
@@ -113,8 +112,8 @@ class UncommittedWritesTest {
         for (Thread each : running) {
             each.join();
         }
-        LOG.info("-Dsynap.seed={}: {} leaders, {}", DelayedQuorum.SEED, leaders, marks);
-        assertThat(marks.wrong()).as("-Dsynap.seed=%d", DelayedQuorum.SEED).isEmpty();
+        LOG.info("{} leaders, {}", leaders, marks);
+        assertThat(marks.wrong()).isEmpty();
         assertThat(isConclusive()).as("%s leaders, %s", leaders, marks).isTrue();
     }
 
@@ -175,18 +174,13 @@ class UncommittedWritesTest {
         }
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + server.httpAddress() + path));
-    }
-
     private String command(String line) throws Exception {
         int space = line.indexOf(' ');
         String body = "{'command':'" + line.substring(0, space) + "','payload':" + line.substring(space + 1) + "}";
-        HttpRequest request = request("/api/v1/command")
+        TestRequest request = server.request("/api/v1/command")
                 .timeout(Duration.ofSeconds(REPLY_SECONDS_MAX))
-                .POST(BodyPublishers.ofString(body.replace('\'', '"')))
-                .build();
-        HttpResponse<String> answer = http.send(request, BodyHandlers.ofString());
+                .post(body.replace('\'', '"'));
+        HttpResponse<String> answer = http.send(request);
         return answer.body();
     }
 
@@ -296,7 +290,7 @@ class UncommittedWritesTest {
 
     private void events(Random random) throws Exception {
         String path = random.nextBoolean() ? "/api/v1/changes/live" : "/api/v1/streams/r/events/live";
-        HttpRequest request = request(path).build();
+        TestRequest request = server.request(path);
         HttpResponse<Stream<String>> answer = http.send(request, BodyHandlers.ofLines());
         try (Stream<String> lines = answer.body()) {
             lines.takeWhile(line -> !over).forEach(line -> marks.shown("a server-sent event", line));

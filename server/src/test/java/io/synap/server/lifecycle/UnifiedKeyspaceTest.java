@@ -8,7 +8,10 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataMemoryBudget;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.resp.KeyCommandGenerator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,8 +35,8 @@ class UnifiedKeyspaceTest {
     @TempDir
     static Path folder;
 
-    private static final JsonClient HTTP = new JsonClient();
-    private static SynapServer server;
+    private static final TestHttpClient HTTP = new TestHttpClient();
+    private static TestServer server;
     private static RespClient redis;
 
     @BeforeAll
@@ -71,7 +74,7 @@ class UnifiedKeyspaceTest {
     private static List<Long> state() {
         List<Long> state = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard shard = TestServer.node(server).engine().shard(index);
+            Shard shard = server.node().engine().shard(index);
             shard.lock();
             try {
                 state.addAll(List.of(shard.digest(), shard.usedBytes()));
@@ -84,7 +87,7 @@ class UnifiedKeyspaceTest {
 
     @Test
     void aRandomHistoryIsTheSameAfterARestartFromASnapshotAndTheLog() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
+        long seed = TestSeed.get();
         KeyCommandGenerator commands = new KeyCommandGenerator(new SplittableRandom(seed));
         for (int i = 0; i < 2000; i++) {
             redis.call(i == 1000 ? new String[] {"BGSAVE"} : commands.next());
@@ -97,7 +100,7 @@ class UnifiedKeyspaceTest {
 
     @Test
     void changesAreCountedFromTheLastSnapshot(@TempDir Path own) throws IOException {
-        try (InProcessServerFixture first = new InProcessServerFixture(own, "persistence.segment_bytes=4mb")) {
+        try (TestServer first = TestServer.restarting(own, "persistence.segment_bytes=4mb")) {
             first.redis("SET", "saved", "1");
             first.redis("SAVE");
             assertThat(first.redis("INFO")).asString().contains("rdb_changes_since_last_save:0\r");
@@ -264,8 +267,7 @@ class UnifiedKeyspaceTest {
                 : call("XREADGROUP GROUP g d BLOCK 0 STREAMS full >"));
         Thread.startVirtualThread(waiting);
         int shard = HashSlots.shardOf("full".getBytes(StandardCharsets.UTF_8));
-        Eventually.until(
-                () -> waiting.isDone() || TestServer.node(server).waiters().count(shard) == 1);
+        Eventually.until(() -> waiting.isDone() || server.node().waiters().count(shard) == 1);
 
         http("POST /streams/full/groups/g/" + settle + " {\"receipts\":[\"0\"]}");
 
@@ -342,11 +344,11 @@ class UnifiedKeyspaceTest {
             call("SET old" + i + " " + "v".repeat(10_000));
         }
         call("SELECT 0");
-        DataMemoryBudget budget = TestServer.node(server).budget();
+        DataMemoryBudget budget = server.node().budget();
         budget.change(budget.usedBytes() + 100_000, EvictionPolicy.ALLKEYS_LRU);
         try {
             assertThat(call("SET large " + "v".repeat(600_000))).isEqualTo("OK");
-            assertThat(TestServer.node(server).engine().keyCount(4)).isBetween(10L, 60L);
+            assertThat(server.node().engine().keyCount(4)).isBetween(10L, 60L);
         } finally {
             budget.change(0, EvictionPolicy.NOEVICTION);
         }

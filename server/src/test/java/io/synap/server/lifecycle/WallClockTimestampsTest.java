@@ -7,13 +7,11 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -47,7 +45,7 @@ class WallClockTimestampsTest {
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
     void commandsOfRedisGoByTheWallClock(long ahead) throws Exception {
-        SynapServer server = start(ahead);
+        TestServer server = start(ahead);
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("SET", "a", "1", "EX", "600");
             assertThat(number(client, "TTL", "a")).isBetween(500L, 600L);
@@ -82,9 +80,9 @@ class WallClockTimestampsTest {
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
     void whatHttpShowsIsByTheWallClock(long ahead) throws Exception {
-        SynapServer server = start(ahead);
-        try (HttpClient http = HttpClient.newHttpClient()) {
-            String base = "http://" + TestServer.httpAddress(server) + "/api/v1/";
+        TestServer server = start(ahead);
+        try (TestHttpClient http = new TestHttpClient()) {
+            String base = "http://" + server.httpAddress() + "/api/v1/";
             String before = Long.toString(System.currentTimeMillis() - 60_000);
             send(http, "PUT", base + "kv/k", "{'value':'x','ttl':600}");
             send(http, "PUT", base + "queues/jobs", "{}");
@@ -128,13 +126,13 @@ class WallClockTimestampsTest {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority the server has the time of a cluster");
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder.resolve("down"), "http.port=0", "resp.port=0"));
-        SynapServer before = TestServer.start(config);
+        TestServer before = TestServer.start(config);
         try (RespClient client = new RespClient(before.respPort())) {
             client.call("SET", "a", "1", "EX", "600");
         } finally {
             before.close();
         }
-        SynapServer after = TestServer.start(config, Clock.offset(Clock.systemUTC(), Duration.ofMillis(step)));
+        TestServer after = TestServer.start(config, Clock.offset(Clock.systemUTC(), Duration.ofMillis(step)));
         try (RespClient client = new RespClient(after.respPort())) {
             assertThat(number(client, "TTL", "a")).isBetween(400L, 600L);
             client.call("SET", "b", "1", "EX", "600");
@@ -144,7 +142,7 @@ class WallClockTimestampsTest {
         }
     }
 
-    private SynapServer start(long ahead) throws IOException {
+    private TestServer start(long ahead) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         new PersistedClock("", 0, ahead).write(new DiskFileStore(), data);
         return TestServer.start("persistence.dir=" + data);
@@ -163,12 +161,10 @@ class WallClockTimestampsTest {
         assertThat(time - System.currentTimeMillis()).as(where).isBetween(-NEAR, NEAR);
     }
 
-    private static String send(HttpClient http, String method, String uri, String json) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(uri))
-                .method(method, BodyPublishers.ofString(json.replace('\'', '"')))
-                .header("content-type", "application/json")
-                .build();
-        var response = http.send(request, BodyHandlers.ofString());
+    private static String send(TestHttpClient http, String method, String uri, String json) throws Exception {
+        TestRequest request =
+                TestRequest.to(uri).method(method, json.replace('\'', '"')).asJson();
+        var response = http.send(request);
         assertThat(response.statusCode()).as(uri + " " + response.body()).isLessThan(300);
         return response.body();
     }

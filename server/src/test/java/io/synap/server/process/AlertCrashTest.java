@@ -8,10 +8,9 @@ import io.synap.client.room.From;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,8 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertCrashTest {
     private static final int GROUPS = 15;
 
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
 
     @TempDir
     Path folder;
@@ -91,11 +89,9 @@ class AlertCrashTest {
 
     /** The status; 0 if there is no answer. */
     private int post(ServerProcess server, String path, String body) {
-        HttpRequest request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1/projects" + path))
+        TestRequest request = TestRequest.to(server.httpPort(), "/api/v1/projects" + path)
                 .timeout(Duration.ofSeconds(30))
-                .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
-                .build();
+                .post(body.replace('\'', '"'));
         return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
                 .handle((reply, killed) -> reply == null ? 0 : reply.statusCode())
                 .join();

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -22,7 +24,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /**
  * SIGKILL while all types of keys, transactions and scripts are written. The server must equal one that was never killed, and its
@@ -37,17 +38,16 @@ class AllTypesCrashTest {
     @TempDir
     Path folder;
 
-    private final long seed = Long.getLong("synap.seed", System.nanoTime());
+    private final long seed = TestSeed.get();
     private final Random random = new Random(seed);
     private final AtomicInteger acknowledged = new AtomicInteger();
 
     @Test
     void stepsSurviveAsAWholeAndReachTheReplica() throws Exception {
-        LoggerFactory.getLogger(AllTypesCrashTest.class).info("-Dsynap.seed={}", seed);
         int port = TestPorts.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
-        try (InProcessServerFixture reference =
-                        new InProcessServerFixture(folder.resolve("reference"), "persistence.segment_bytes=4mb");
+        try (TestServer reference =
+                        TestServer.restarting(folder.resolve("reference"), "persistence.segment_bytes=4mb");
                 RespClient expected = new RespClient(reference.respPort())) {
             for (int round = 0; round <= ROUNDS; round++) {
                 try (ServerProcess server = ServerProcess.start(folder.resolve("primary"), settings);

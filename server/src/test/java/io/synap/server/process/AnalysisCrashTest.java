@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
@@ -30,8 +29,7 @@ class AnalysisCrashTest {
     private static final int LINES = 20_000;
     private static final int ANALYSES = 10;
 
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
 
     @AfterEach
     void close() {
@@ -39,10 +37,8 @@ class AnalysisCrashTest {
     }
 
     private JsonNode post(ServerProcess server, String path, String body) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1" + path))
-                .POST(BodyPublishers.ofString(body))
-                .build();
+        TestRequest request =
+                TestRequest.to(server.httpPort(), "/api/v1" + path).post(body);
         HttpResponse<byte[]> response = http.send(request, BodyHandlers.ofByteArray());
         assertThat(response.statusCode()).isBetween(200, 202);
         return SnakeCaseJson.read(response.body(), JsonNode.class);

@@ -7,13 +7,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +47,7 @@ class ClusterAccountsTest {
                         "tls.certificate=" + authority.file("server.crt"),
                         "tls.key=" + authority.file("server.key"),
                         "tls.primary_ca=" + authority.authority());
-                HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
+                TestHttpClient http = TestHttpClient.offeringHttp2(trusting)) {
             int leader = awaitLeader(http, members.get(0));
             awaitReady(http, members);
             assertThat(ask(http, members.get(0), "PUT", "/api/v1/kv/a?raw=true", "", "1")
@@ -108,7 +106,7 @@ class ClusterAccountsTest {
     }
 
     /** A member that has missed the first election restarts its listeners during its full sync. */
-    private static void awaitReady(HttpClient http, ClusterProcesses members) {
+    private static void awaitReady(TestHttpClient http, ClusterProcesses members) {
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             ServerProcess member = members.get(i);
             Eventually.holds(() -> {
@@ -122,7 +120,7 @@ class ClusterAccountsTest {
     }
 
     /** The members listen before they have elected a leader. */
-    private static int awaitLeader(HttpClient http, ServerProcess member) {
+    private static int awaitLeader(TestHttpClient http, ServerProcess member) {
         Eventually.holds(() ->
                 ask(http, member, "PUT", "/api/v1/kv/elected?raw=true", "", "1").statusCode() < 300);
         String[] leader = {""};
@@ -137,16 +135,12 @@ class ClusterAccountsTest {
     }
 
     private static HttpResponse<String> ask(
-            HttpClient http, ServerProcess member, String method, String path, String credentials, String body)
+            TestHttpClient http, ServerProcess member, String method, String path, String credentials, String body)
             throws Exception {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("https://127.0.0.1:" + member.httpPort() + path))
-                .header("content-type", "application/json")
-                .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
-        if (!credentials.isEmpty()) {
-            request.header("authorization", credentials);
-        }
-        return http.send(request.build(), BodyHandlers.ofString());
+        return http.send(TestRequest.to("https://127.0.0.1:" + member.httpPort() + path)
+                .asJson()
+                .method(method, body)
+                .authorization(credentials));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.synap.server.process;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterHttp2Test {
     private static ClusterProcesses members;
-    private static HttpClient http;
+    private static TestHttpClient http;
 
     private int leader;
 
@@ -50,17 +51,15 @@ class ClusterHttp2Test {
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"),
                 "tls.primary_ca=" + authority.authority());
-        http = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_2)
-                .sslContext(new TlsFiles(Optional.of(authority.authority()), Optional.empty()).context())
-                .build();
+        http = TestHttpClient.offeringHttp2(
+                new TlsFiles(Optional.of(authority.authority()), Optional.empty()).context());
     }
 
     @BeforeEach
     void complete() throws Exception {
         members.startMissing();
         leader = members.write("a", "old");
-        assertThat(send(request("a")).version()).isEqualTo(HttpClient.Version.HTTP_2);
+        assertThat(http.send(request("a")).version()).isEqualTo(HttpClient.Version.HTTP_2);
     }
 
     @AfterAll
@@ -69,18 +68,13 @@ class ClusterHttp2Test {
         members.close();
     }
 
-    private HttpRequest.Builder request(String key) {
+    private TestRequest request(String key) {
         return requestTo("kv/" + key);
     }
 
-    private HttpRequest.Builder requestTo(String path) {
+    private TestRequest requestTo(String path) {
         int port = members.get((leader + 1) % ClusterProcesses.COUNT).httpPort();
-        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + "/api/v1/" + path))
-                .timeout(Duration.ofSeconds(90));
-    }
-
-    private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
-        return http.send(request.build(), BodyHandlers.ofString());
+        return TestRequest.to("https://127.0.0.1:" + port + "/api/v1/" + path).timeout(Duration.ofSeconds(90));
     }
 
     @Test
@@ -88,8 +82,8 @@ class ClusterHttp2Test {
         members.get(leader).pause();
         try {
             CompletableFuture<HttpResponse<String>> write =
-                    http.sendAsync(request("b").DELETE().build(), BodyHandlers.ofString());
-            assertThat(send(request("a")).body()).contains("old");
+                    http.sendAsync(request("b").delete());
+            assertThat(http.send(request("a")).body()).contains("old");
             assertThat(write.join().statusCode()).isIn(200, 204, 404, 504);
         } finally {
             members.get(leader).resume();
@@ -98,7 +92,7 @@ class ClusterHttp2Test {
 
     @Test
     void aBodyThatIsTooLargeIsRefusedWithoutAHeaderAboutTheConnection() throws Exception {
-        HttpResponse<String> refusal = send(request("a").PUT(BodyPublishers.ofByteArray(new byte[5_000_000])));
+        HttpResponse<String> refusal = http.send(request("a").method("PUT", new byte[5_000_000]));
         assertThat(refusal.body()).contains("BODY_TOO_LARGE");
         assertThat(refusal.headers().map()).doesNotContainKey("connection");
     }
@@ -115,7 +109,7 @@ class ClusterHttp2Test {
                 })
                 .iterator();
         assertThatException()
-                .isThrownBy(() -> send(request("a").PUT(BodyPublishers.ofByteArrays(parts))))
+                .isThrownBy(() -> http.send(request("a").method("PUT", BodyPublishers.ofByteArrays(parts))))
                 .withStackTraceContaining("cancelled");
         members.startMissing();
         assertThat(members.call(leader, "STRLEN", "a")).isEqualTo(3L);
@@ -123,13 +117,10 @@ class ClusterHttp2Test {
 
     @Test
     void subscribersOnAFollowerOutliveTheLeader() throws Exception {
-        URI uri = URI.create(requestTo("ws").build().uri().toString().replace("https:", "wss:"));
-        HttpRequest subscribe = requestTo("streams/news/events?create=true")
-                .header("Accept", "text/event-stream")
-                .build();
-        send(requestTo("queues/jobs").PUT(BodyPublishers.ofString("{}")));
-        try (Stream<String> events =
-                        http.send(subscribe, BodyHandlers.ofLines()).body();
+        URI uri = URI.create(requestTo("ws").uri().toString().replace("https:", "wss:"));
+        TestRequest subscribe = requestTo("streams/news/events?create=true").header("Accept", "text/event-stream");
+        http.send(requestTo("queues/jobs").put("{}"));
+        try (Stream<String> events = http.lines(subscribe);
                 JsonWebSocketClient room = new JsonWebSocketClient(http, uri, null);
                 JsonWebSocketClient consumer = new JsonWebSocketClient(http, uri, null)) {
             assertThat(List.of(
@@ -152,7 +143,7 @@ class ClusterHttp2Test {
 
     @Test
     void anAnswerThatBreaksOffIsAnError() throws Exception {
-        try (InputStream events = http.send(requestTo("logs/stream").build(), BodyHandlers.ofInputStream())
+        try (InputStream events = http.send(requestTo("logs/stream"), BodyHandlers.ofInputStream())
                 .body()) {
             members.get(leader).kill();
             assertThatIOException().isThrownBy(events::readAllBytes);

@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -113,7 +114,7 @@ class ClusterLeaderTest {
     void aLeaderThatStepsDownClosesItsWebSocketsAsAFailover() throws Exception {
         int leader = members.write("a", "1");
         int port = members.get(leader).httpPort();
-        try (HttpClient http = HttpClient.newHttpClient();
+        try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient idle = new JsonWebSocketClient(http, port, "/ws", null);
                 JsonWebSocketClient room = new JsonWebSocketClient(http, port, "/ws/streams/r?create=true", null);
                 JsonWebSocketClient feed = new JsonWebSocketClient(http, port, "/ws/changes?match=none", null)) {

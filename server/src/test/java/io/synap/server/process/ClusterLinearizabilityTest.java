@@ -2,6 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 class ClusterLinearizabilityTest {
     private static final long SECONDS = Long.getLong("synap.seconds", 8);
     private static final String CONFIRM = System.getProperty("synap.confirm", "quorum");
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    private static final long SEED = TestSeed.get();
     private static final int RATE = Integer.getInteger("synap.rate", 4_000);
 
     /** Each round has its own history, which bounds the memory and the time of the check. */
@@ -87,7 +88,7 @@ class ClusterLinearizabilityTest {
                         SECONDS,
                         violations.size(),
                         round);
-                assertThat(violations).as("-Dsynap.seed=%d", SEED).isEmpty();
+                assertThat(violations).isEmpty();
             }
         }
         LOG.info("verdict: no violation in {} s with {} faults, seed {}", seconds, faults, SEED);

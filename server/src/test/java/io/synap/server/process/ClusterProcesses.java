@@ -3,14 +3,15 @@ package io.synap.server.process;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -289,13 +290,10 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     private static String http(String method, URI uri, String body) {
-        HttpRequest request = HttpRequest.newBuilder(uri)
-                .timeout(Duration.ofSeconds(20))
-                .header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(body))
-                .build();
-        try (HttpClient client = HttpClient.newHttpClient()) {
-            HttpResponse<String> reply = client.send(request, HttpResponse.BodyHandlers.ofString());
+        TestRequest request =
+                TestRequest.to(uri).timeout(Duration.ofSeconds(20)).asJson().method(method, body);
+        try (TestHttpClient client = TestHttpClient.offeringHttp2()) {
+            HttpResponse<String> reply = client.send(request);
             return reply.statusCode() + " " + reply.body();
         } catch (IOException away) {
             return "";

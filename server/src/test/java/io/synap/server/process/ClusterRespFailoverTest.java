@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.RespClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.process.MethodEntryTransformer.Hook;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;

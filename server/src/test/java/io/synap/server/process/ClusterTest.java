@@ -8,15 +8,15 @@ import io.lettuce.core.api.sync.RedisCommands;
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -168,14 +168,12 @@ class ClusterTest {
             client.kv().blocking().set("b", "by WebSocket");
             assertThat(client.kv().blocking().get("b")).contains("by WebSocket");
         }
-        try (HttpClient http = HttpClient.newHttpClient()) {
+        try (TestHttpClient http = TestHttpClient.offeringHttp2()) {
             URI key = URI.create("http://127.0.0.1:" + members.get(second).httpPort() + "/api/v1/kv/b?raw=true");
-            HttpRequest change = HttpRequest.newBuilder(key)
-                    .PUT(HttpRequest.BodyPublishers.ofString("by HTTP"))
-                    .build();
-            assertThat(http.send(change, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
-            HttpRequest read = HttpRequest.newBuilder(key).build();
-            assertThat(http.send(read, BodyHandlers.ofString()).body()).isEqualTo("by HTTP");
+            TestRequest change = TestRequest.to(key).put("by HTTP");
+            assertThat(http.send(change).statusCode()).isEqualTo(200);
+            TestRequest read = TestRequest.to(key);
+            assertThat(http.send(read).body()).isEqualTo("by HTTP");
         }
         // Its next request waits for the next leader.
         try (RespClient patient = new RespClient(members.get(first).respPort())) {

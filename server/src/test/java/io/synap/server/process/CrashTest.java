@@ -3,6 +3,8 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +36,7 @@ class CrashTest {
     }
 
     private void killRepeatedly(int rounds, String fsync, int loadMillisMax, long lossNanosMax) throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.err.println("CrashTest " + fsync + " -Dsynap.seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         Path data = folder.resolve(fsync);
         String[] settings = {

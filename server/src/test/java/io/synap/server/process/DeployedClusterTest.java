@@ -2,16 +2,12 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.MockHttpServer;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,13 +47,13 @@ class DeployedClusterTest {
     private static final String SLICES = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices";
     private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
 
-    private final HttpClient client = HttpClient.newHttpClient();
+    private final TestHttpClient client = TestHttpClient.offeringHttp2();
     private final List<Process> members = new ArrayList<>();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
-    private @Nullable HttpServer kubernetes;
+    private @Nullable MockHttpServer kubernetes;
 
     /**
      * @param hosts the host name of each node
@@ -94,7 +90,7 @@ class DeployedClusterTest {
         members.forEach(Process::destroyForcibly);
         members.forEach(each -> each.onExit().join());
         if (kubernetes != null) {
-            kubernetes.stop(0);
+            kubernetes.close();
         }
     }
 
@@ -142,7 +138,7 @@ class DeployedClusterTest {
         start(COUNT, list(at(container, "args")), environment(set, pods.get(COUNT), COUNT, api));
         Eventually.untilAskingRarely(() -> body(0, "cluster").contains(hosts.get(COUNT) + ":15700"));
         Eventually.until(() -> probe(container, "readinessProbe", COUNT) == 200);
-        Eventually.until(() -> answer(COUNT, HttpRequest.newBuilder()) == 200);
+        Eventually.until(() -> send(greeting(COUNT)) == 200);
         assertThat(Files.readAllLines(folder.resolve(COUNT + ".log")))
                 .as("a node that discovers its group writes no gRPC lines between its JSON lines")
                 .noneMatch(line -> line.startsWith("INFO: "));
@@ -161,9 +157,7 @@ class DeployedClusterTest {
         byte[] slices = "{\"items\":[{\"endpoints\":[%s],\"ports\":[{\"name\":\"http\",\"port\":15500}]}]}"
                 .formatted(endpoints)
                 .getBytes(StandardCharsets.UTF_8);
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        kubernetes = server;
-        server.createContext("/", exchange -> {
+        MockHttpServer server = new MockHttpServer(exchange -> {
             try (exchange) {
                 if (exchange.getRequestURI().getPath().equals(SLICES)) {
                     exchange.sendResponseHeaders(200, slices.length);
@@ -173,14 +167,11 @@ class DeployedClusterTest {
                 }
             }
         });
-        server.start();
+        kubernetes = server;
         Files.writeString(folder.resolve("token"), KEY);
         Files.copy(folder.resolve("tls/issuer.crt"), folder.resolve("ca.crt"));
         return Map.of(
-                "SYNAP_GRID_KUBERNETES_API",
-                "http://127.0.0.1:" + server.getAddress().getPort(),
-                "SYNAP_GRID_KUBERNETES_ACCOUNT_DIR",
-                folder.toString());
+                "SYNAP_GRID_KUBERNETES_API", server.url(), "SYNAP_GRID_KUBERNETES_ACCOUNT_DIR", folder.toString());
     }
 
     private static String answerForHost(String host) throws IOException {
@@ -237,7 +228,7 @@ class DeployedClusterTest {
         Eventually.untilAskingRarely(() -> body(0, "cluster/rebalance").contains("\"done\""));
         for (int i = 0; i < hosts.size(); i++) {
             int member = i;
-            Eventually.until(() -> answer(member, HttpRequest.newBuilder()) == 200);
+            Eventually.until(() -> send(greeting(member)) == 200);
         }
     }
 
@@ -252,27 +243,26 @@ class DeployedClusterTest {
     }
 
     private String body(int member, String path) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address(member) + ":15500/api/v1/" + path))
-                .header("Authorization", "Bearer " + KEY)
-                .build();
-        return client.sendAsync(request, BodyHandlers.ofString()).join().body();
+        TestRequest request = TestRequest.to("http://" + address(member) + ":15500/api/v1/" + path)
+                .bearer(KEY);
+        return client.sendAsync(request).join().body();
     }
 
     private void assertThatItKeepsWrites() {
         Eventually.until(() -> Stream.of(0, 1, 2).anyMatch(each -> put(each) == 201));
         for (int i = 0; i < COUNT; i++) {
             int member = i;
-            Eventually.until(() -> answer(member, HttpRequest.newBuilder()) == 200);
+            Eventually.until(() -> send(greeting(member)) == 200);
         }
     }
 
     private int put(int member) {
-        return answer(member, HttpRequest.newBuilder().PUT(BodyPublishers.ofString("written")));
+        return send(greeting(member).put("written"));
     }
 
-    private int answer(int member, HttpRequest.Builder request) {
-        return send(request.uri(URI.create("http://" + address(member) + ":15500/api/v1/kv/greeting"))
-                .header("Authorization", "Bearer " + KEY));
+    private TestRequest greeting(int member) {
+        return TestRequest.to("http://" + address(member) + ":15500/api/v1/kv/greeting")
+                .bearer(KEY);
     }
 
     private int probe(Map<?, ?> container, String name, int member) {
@@ -287,13 +277,13 @@ class DeployedClusterTest {
     }
 
     private int status(int member, Object port, Object path) {
-        return send(HttpRequest.newBuilder(URI.create("http://" + address(member) + ":" + port + path)));
+        return send(TestRequest.to("http://" + address(member) + ":" + port + path));
     }
 
     /** The status of the answer; 0 if there is none. */
-    private int send(HttpRequest.Builder request) {
+    private int send(TestRequest request) {
         try {
-            return client.send(request.build(), BodyHandlers.discarding()).statusCode();
+            return client.send(request, BodyHandlers.discarding()).statusCode();
         } catch (IOException away) {
             return 0;
         } catch (InterruptedException interrupted) {

@@ -3,6 +3,8 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +30,7 @@ class FamiliesCrashTest {
 
     @Test
     void queuesAndRoomsReturnAsTheyWere() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.err.println("FamiliesCrashTest -Dsynap.seed=" + seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         String[] settings = {
             "persistence.fsync=always",

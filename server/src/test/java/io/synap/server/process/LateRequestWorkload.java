@@ -2,6 +2,7 @@ package io.synap.server.process;
 
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;

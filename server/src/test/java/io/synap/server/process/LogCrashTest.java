@@ -9,10 +9,10 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,10 +36,9 @@ class LogCrashTest {
     private static final int SENDERS = 3;
     private static final int LINES = 700;
 
-    private final long seed = Long.getLong("synap.seed", System.nanoTime());
+    private final long seed = TestSeed.get();
     private final Random random = new Random(seed);
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient http = new TestHttpClient();
     private final AtomicInteger requests = new AtomicInteger();
     private final Set<Integer> accepted = ConcurrentHashMap.newKeySet();
 
@@ -48,7 +47,7 @@ class LogCrashTest {
 
     @AfterEach
     void close() {
-        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}: {} accepted lines", seed, accepted.size() * LINES);
+        LoggerFactory.getLogger(getClass()).warn("{} accepted lines", accepted.size() * LINES);
         http.close();
     }
 
@@ -114,11 +113,9 @@ class LogCrashTest {
 
     /** The status; 0 if there is no answer. */
     private int post(ServerProcess server, String path, String body) {
-        HttpRequest request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1/projects" + path))
+        TestRequest request = TestRequest.to(server.httpPort(), "/api/v1/projects" + path)
                 .timeout(Duration.ofSeconds(30))
-                .POST(HttpRequest.BodyPublishers.ofString(body))
-                .build();
+                .post(body);
         return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
                 .handle((reply, killed) -> reply == null ? 0 : reply.statusCode())
                 .join();

@@ -3,6 +3,8 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,13 +73,12 @@ class LongPartitionTest {
 
     private static final int REQUESTS_PER_SECOND = 50;
     private static final String SELECTED = System.getProperty("synap.partitions", ".*");
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
     private static final Logger LOG = LoggerFactory.getLogger(LongPartitionTest.class);
 
     @TempDir
     Path folder;
 
-    private final Random random = new Random(SEED);
+    private final Random random = new Random(TestSeed.get());
     private final List<String> violations = new ArrayList<>();
 
     @Test
@@ -95,7 +96,7 @@ class LongPartitionTest {
                 run(each, hosts, members, countdown);
             }
         }
-        assertThat(violations).as("-Dsynap.seed=%d", SEED).isEmpty();
+        assertThat(violations).isEmpty();
     }
 
     private void run(Partition partition, NetworkNamespaces hosts, ClusterProcesses members, TtlWorkload countdown)

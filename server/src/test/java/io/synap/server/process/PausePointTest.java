@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.process.PauseSchedule.Isolated;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +83,7 @@ class PausePointTest {
     @Test
     void aThreadThatIsHeldThroughAnElectionLosesNothing() throws Exception {
         Long seeds = Long.getLong("synap.seeds");
-        long first = Long.getLong("synap.seed", 0);
+        long first = TestSeed.get();
         run(
                 seeds == null
                         ? List.of(Fault.CONFIRM_AFTER_VOTE.firstSchedule())

@@ -3,6 +3,7 @@ package io.synap.server.process;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
 import io.synap.server.process.PausePoint.Trigger;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.core.logging.FakeLogCollector;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,20 +34,17 @@ class PlantedSecretsTest {
     /** The file that signs tokens; it is a secret itself, which backups do not contain. */
     private static final String TOKEN_SECRET = "token_secret";
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    private final TestHttpClient http = TestHttpClient.offeringHttp2();
     private final List<String> secrets = new ArrayList<>(List.of(PLANTED));
 
     private String ask(ServerProcess server, String line, String body, String credentials)
             throws IOException, InterruptedException {
         String[] parts = line.split(" ", 2);
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + server.httpPort() + parts[1]))
-                .method(parts[0], BodyPublishers.ofString(body))
-                .header("content-type", "application/json");
-        if (!credentials.isEmpty()) {
-            request.header("authorization", credentials);
-        }
-        HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());
+        TestRequest request = TestRequest.to(server.httpPort(), parts[1])
+                .method(parts[0], body)
+                .asJson()
+                .authorization(credentials);
+        HttpResponse<String> response = http.send(request);
         return response.body();
     }
 

@@ -3,6 +3,9 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.TestPorts;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,8 +48,7 @@ class ReplicaFaultsTest {
 
     @Test
     void aReplicaThatIsKilledAndFrozenAtAnyMomentBecomesTheSame() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        Random random = new Random(seed);
+        Random random = new Random(TestSeed.get());
         int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort())) {
@@ -65,7 +67,7 @@ class ReplicaFaultsTest {
                 }
             }
             try (ServerProcess replica = start("replica", 0, "replication.follow=127.0.0.1:" + port)) {
-                assertThat(client.call("WAIT", "1", "60000")).as("seed " + seed).isEqualTo(1L);
+                assertThat(client.call("WAIT", "1", "60000")).isEqualTo(1L);
                 assertSame(client, replica, VALUES);
                 assertThat(scanOnBoth(client, replica)).hasSize(VALUES + 1);
             }
@@ -74,8 +76,7 @@ class ReplicaFaultsTest {
 
     @Test
     void aReplicaWhoseLinkIsCutAtAnyMomentBecomesTheSame() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        Random random = new Random(seed);
+        Random random = new Random(TestSeed.get());
         int port = TestPorts.free();
         try (ServerProcess primary = start("primary", port);
                 RespClient client = new RespClient(primary.respPort());
@@ -95,7 +96,7 @@ class ReplicaFaultsTest {
                 }
                 network.heal();
                 client.call("INCR", "rounds");
-                assertThat(client.call("WAIT", "1", "60000")).as("seed " + seed).isEqualTo(1L);
+                assertThat(client.call("WAIT", "1", "60000")).isEqualTo(1L);
                 assertSame(client, replica, VALUES);
             }
         }

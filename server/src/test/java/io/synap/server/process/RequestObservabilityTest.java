@@ -4,17 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.net.httpserver.HttpServer;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.MockHttpServer;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +27,7 @@ class RequestObservabilityTest {
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final HttpClient client = HttpClient.newHttpClient();
+    private final TestHttpClient client = TestHttpClient.offeringHttp2();
 
     @TempDir
     Path folder;
@@ -82,15 +79,8 @@ class RequestObservabilityTest {
     @Test
     @Tag("ci")
     void linesAboutTheRedisProtocolHaveTheIdsOfTheirTrace() throws Exception {
-        HttpServer collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        collector.createContext("/", exchange -> {
-            exchange.getRequestBody().readAllBytes();
-            exchange.sendResponseHeaders(200, -1);
-            exchange.close();
-        });
-        collector.start();
-        String address = "http://127.0.0.1:" + collector.getAddress().getPort();
-        try (ServerProcess server = ServerProcess.startTraced(address, folder.resolve("data"))) {
+        try (MockHttpServer collector = MockHttpServer.responding(200, "");
+                ServerProcess server = ServerProcess.startTraced(collector.url(), folder.resolve("data"))) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.respPort())) {
                 socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
                 assertThat(socket.getInputStream().readAllBytes()).isNotEmpty();
@@ -103,14 +93,12 @@ class RequestObservabilityTest {
                     .orElseThrow();
             assertThat(JSON.readTree(warning).path("trace_id").asText()).matches("[0-9a-f]{32}");
             assertThat(JSON.readTree(warning).path("span_id").asText()).matches("[0-9a-f]{16}");
-        } finally {
-            collector.stop(0);
         }
     }
 
     @Test
     void listsAndCountsAreOfAllTransports() throws Exception {
-        try (InProcessServerFixture server = new InProcessServerFixture(folder.resolve("data"));
+        try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 RespClient resp = new RespClient(server.respPort())) {
             resp.call("SET", "a", "1");
             resp.call("GET", "a");
@@ -143,12 +131,12 @@ class RequestObservabilityTest {
 
     private String send(int port, String method, String path, String body, String requestId)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
+        TestRequest request = TestRequest.to(port, path)
+                .method(method, body)
                 .header("traceparent", "00-" + TRACE + "-b7ad6b7169203331-01");
         if (!requestId.isEmpty()) {
             request.header("x-request-id", requestId);
         }
-        return client.send(request.build(), BodyHandlers.ofString()).body();
+        return client.send(request).body();
     }
 }

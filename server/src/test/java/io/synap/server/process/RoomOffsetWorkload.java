@@ -1,6 +1,7 @@
 package io.synap.server.process;
 
-import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.RespClient.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,12 +3,10 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.synap.server.transport.http.SessionTestClient;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,12 +84,7 @@ class SessionCrashTest {
     }
 
     private static int post(ServerProcess server, String path) throws IOException, InterruptedException {
-        try (HttpClient client = HttpClient.newHttpClient()) {
-            URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + path);
-            HttpRequest request = HttpRequest.newBuilder(uri)
-                    .POST(HttpRequest.BodyPublishers.noBody())
-                    .build();
-            return client.send(request, BodyHandlers.discarding()).statusCode();
-        }
+        return TestHttpClient.sendOnce(TestRequest.to(server.httpPort(), path).post(""))
+                .statusCode();
     }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
 class ShardingLinearizabilityTest {
 
     private static final long SECONDS = Long.getLong("synap.seconds", 40);
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    private static final long SEED = TestSeed.get();
     private static final int REPLY_MILLIS_MAX = 8_000;
     private static final int FAULT_MILLIS = 3_000;
     private static final int REST_MILLIS_MAX = 8_000;
@@ -114,9 +116,7 @@ class ShardingLinearizabilityTest {
         }
         List<ClusterWorkload> loads = List.of(registers, jobs, events);
         assertThat(loads).allMatch(each -> each.size() > 0);
-        assertThat(ClusterWorkload.verify(first, loads))
-                .as("-Dsynap.seed=%d", SEED)
-                .isEmpty();
+        assertThat(ClusterWorkload.verify(first, loads)).isEmpty();
         assertThat(moves).hasValueGreaterThan(1);
     }
 

@@ -1,5 +1,6 @@
 package io.synap.server.process;
 
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

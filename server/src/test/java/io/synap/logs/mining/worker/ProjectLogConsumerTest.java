@@ -29,6 +29,8 @@ import io.synap.logs.store.RawLineBatch;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.testkit.TestSeed;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,13 +46,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /** Consumers on the rooms of a real server, step by step. The server's own worker does not run. */
 class ProjectLogConsumerTest {
     private static final long MEMORY = 32 << 20;
 
-    private static SynapServer server;
+    private static TestServer server;
     private static SynapClient client;
     private static LogProjectRooms rooms;
 
@@ -58,8 +59,8 @@ class ProjectLogConsumerTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server = SynapServer.start(SynapConfig.load(
-                null, Map.of(), List.of("http.enabled=false", "resp.enabled=false", "persistence.enabled=false")));
+        server = TestServer.of(SynapServer.start(SynapConfig.load(
+                null, Map.of(), List.of("http.enabled=false", "resp.enabled=false", "persistence.enabled=false"))));
         client = SynapClient.over(server.transport(), new ClientOptions());
         rooms = new LogProjectRooms(client, "shop");
     }
@@ -103,9 +104,7 @@ class ProjectLogConsumerTest {
 
     @Test
     void consumersThatFailAndCompeteCountEachLineOnce() {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
-        Random random = new Random(seed);
+        Random random = new Random(TestSeed.get());
         LogProjectRooms faulty = new LogProjectRooms(
                 SynapClient.over(new FailingTransport(server.transport(), random), new ClientOptions()), "shop");
         Map<Integer, ProjectLogConsumer> consumers = new HashMap<>();

@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.ClientServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +20,8 @@ final class AccountCommandsTest {
 
     @Test
     void aServerGetsItsUsers(@TempDir Path folder) throws IOException {
-        try (ClientServerFixture server = new ClientServerFixture(folder)) {
-            int port = server.port();
+        try (TestServer server = TestServer.persistent(folder)) {
+            int port = server.httpPort();
             replay(port, Map.of(), """
                 $ user add root --role admin
                 > correct horse

@@ -2,12 +2,10 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.logs.FakeAiProvider;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -46,8 +44,7 @@ final class AssistantCliTest {
 
     @Test
     void controlCharactersAreEscapedAndAStreamWithoutAnEndIsAnError() throws IOException {
-        HttpServer other = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        other.createContext("/", exchange -> {
+        MockHttpServer other = new MockHttpServer(exchange -> {
             try (exchange) {
                 exchange.sendResponseHeaders(200, 0);
                 exchange.getResponseBody()
@@ -55,13 +52,10 @@ final class AssistantCliTest {
                                 .getBytes(StandardCharsets.UTF_8));
             }
         });
-        other.start();
-        try (CliTranscriptRunner shell =
-                new CliTranscriptRunner(other.getAddress().getPort())) {
+        try (other;
+                CliTranscriptRunner shell = new CliTranscriptRunner(other.port())) {
             assertThat(shell.run("logs chat shop why", ""))
                     .contains("a\\x1b[2J\\x9b\\r", "has ended before the answer");
-        } finally {
-            other.stop(0);
         }
     }
 }

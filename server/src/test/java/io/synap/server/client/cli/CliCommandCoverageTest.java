@@ -3,7 +3,7 @@ package io.synap.server.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.table.RespCommandMappings;
-import io.synap.server.client.ClientServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -381,8 +381,8 @@ class CliCommandCoverageTest {
 
     @Test
     void everyCommandOfTheServerIsReached(@TempDir Path folder) throws IOException {
-        try (ClientServerFixture server = new ClientServerFixture(folder);
-                CliTranscriptRunner shell = new CliTranscriptRunner(server.port())) {
+        try (TestServer server = TestServer.persistent(folder);
+                CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             List<String> names = shell.run("command --list", "").lines().toList();
             Map<String, String> reached = reached();
             assertThat(names).hasSizeGreaterThan(100).containsExactlyInAnyOrderElementsOf(reached.keySet());

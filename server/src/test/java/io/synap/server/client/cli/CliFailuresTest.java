@@ -2,16 +2,14 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.alerting.AlertFixture;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,16 +50,6 @@ class CliFailuresTest {
                 return 0;
             }
         };
-    }
-
-    private static HttpServer answering(int status) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(status, -1);
-            exchange.close();
-        });
-        server.start();
-        return server;
     }
 
     /** A file in /sys reports a larger size than it has. */
@@ -113,21 +101,18 @@ class CliFailuresTest {
 
     @Test
     void redirectIsNoSuccess() throws IOException {
-        HttpServer redirecting = answering(302);
-        try (CliTranscriptRunner behind =
-                new CliTranscriptRunner(redirecting.getAddress().getPort())) {
+        try (MockHttpServer redirecting = MockHttpServer.responding(302, "");
+                CliTranscriptRunner behind = new CliTranscriptRunner(redirecting.port())) {
             assertThat(behind.run("metrics", "")).contains("error: ", "redirect");
-        } finally {
-            redirecting.stop(0);
         }
     }
 
     @Test
     void failedTestOfAChannelHasExitCodeOne() throws IOException {
-        HttpServer receiver = answering(500);
-        try (AlertFixture alerts = new AlertFixture();
+        try (MockHttpServer receiver = MockHttpServer.responding(500, "");
+                AlertFixture alerts = new AlertFixture();
                 CliTranscriptRunner direct = new CliTranscriptRunner(AlertFixture.SERVER.port())) {
-            String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
+            String url = receiver.url();
             assertThat(direct.run("logs alerts channels create " + alerts.id + " hook --type slack --url " + url, ""))
                     .isEqualTo("OK\n");
 
@@ -136,8 +121,6 @@ class CliFailuresTest {
                 assertThat(printed.endsWith("[1]\n")).as(printed).isEqualTo(printed.contains("failed"));
                 return printed.contains("failed");
             });
-        } finally {
-            receiver.stop(0);
         }
     }
 }

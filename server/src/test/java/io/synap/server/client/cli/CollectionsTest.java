@@ -16,7 +16,7 @@ import io.synap.client.collection.Scored;
 import io.synap.client.collection.Sets;
 import io.synap.client.collection.SortedSets;
 import io.synap.client.error.RejectedException;
-import io.synap.server.client.ClientServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Collections with the Java client and on the command line. */
 class CollectionsTest {
-    private static ClientServerFixture server;
+    private static TestServer server;
     private static SynapClient client;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = new ClientServerFixture(folder);
-        client = SynapClient.connect("127.0.0.1:" + server.port());
+        server = TestServer.persistent(folder);
+        client = SynapClient.connect("127.0.0.1:" + server.httpPort());
     }
 
     @AfterAll
@@ -168,7 +168,7 @@ class CollectionsTest {
 
     @Test
     void theCommandLineTakesArgumentsAndOptions() {
-        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.port())) {
+        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             assertThat(shell.run("hash mset user name=Ann city=Oslo", "")).isEqualToIgnoringWhitespace("2");
             assertThat(shell.run("hash get user city", "")).contains("Oslo");
             assertThat(shell.run("list rpush todo a b c", "")).isEqualToIgnoringWhitespace("3");
@@ -184,7 +184,7 @@ class CollectionsTest {
 
     @Test
     void bitmapRangesOfTheCommandLineCountBytes() {
-        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.port())) {
+        try (CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             shell.run("bitmap setbit none 15 0", "");
             shell.run("bitmap bitop not full none", "");
             assertThat(shell.run("bitmap bitcount full --start 1", "")).isEqualToIgnoringWhitespace("8");

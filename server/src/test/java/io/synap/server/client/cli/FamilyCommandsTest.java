@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.ClientServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,13 +25,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class FamilyCommandsTest {
-    private ClientServerFixture server;
+    private TestServer server;
     private CliTranscriptRunner shell;
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
-        server = new ClientServerFixture(folder);
-        shell = new CliTranscriptRunner(server.port());
+        server = TestServer.persistent(folder);
+        shell = new CliTranscriptRunner(server.httpPort());
     }
 
     @AfterAll

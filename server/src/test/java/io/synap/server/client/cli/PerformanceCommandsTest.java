@@ -2,7 +2,7 @@ package io.synap.server.client.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.client.ClientServerFixture;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PerformanceCommandsTest {
     @Test
     void recordedValuesAreComparedWithABaselineThatWasSet(@TempDir Path folder) throws IOException {
-        try (ClientServerFixture server = new ClientServerFixture(folder);
-                CliTranscriptRunner shell = new CliTranscriptRunner(server.port())) {
+        try (TestServer server = TestServer.persistent(folder);
+                CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             shell.run("performance baselines set custom.job_seconds 187.5", "");
             shell.run("performance metrics record gauge temperature -3.5 --label room=a", "");
             for (int i = 0; i < 30; i++) {

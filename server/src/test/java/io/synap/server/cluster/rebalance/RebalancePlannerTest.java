@@ -7,6 +7,7 @@ import io.synap.server.cluster.rebalance.RebalancePlan.GroupShare;
 import io.synap.server.cluster.rebalance.RebalancePlan.Move;
 import io.synap.server.cluster.rebalance.ShardDistribution.Group;
 import io.synap.server.cluster.rebalance.ShardDistribution.Shard;
+import io.synap.server.testkit.TestSeed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -153,7 +154,7 @@ class RebalancePlannerTest {
     }
 
     static LongStream seeds() {
-        long first = Long.getLong("synap.seed", 1);
+        long first = TestSeed.get();
         return LongStream.range(first, first + Long.getLong("synap.seeds", 1));
     }
 

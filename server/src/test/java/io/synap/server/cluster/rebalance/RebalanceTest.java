@@ -10,10 +10,11 @@ import io.synap.client.room.From;
 import io.synap.client.room.RoomItem;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.cluster.sharding.ShardSizeGate;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,7 +66,7 @@ class RebalanceTest {
 
     /** The first 16 shards have three quarters of the bytes, so equal numbers of shards are far from even. */
     private static String value(int key) {
-        return key + "x".repeat(ShardGroupCluster.shardOf("key" + key) < 16 ? 3000 : 300);
+        return key + "x".repeat(TestCluster.shardOf("key" + key) < 16 ? 3000 : 300);
     }
 
     @AfterAll

@@ -17,7 +17,11 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.data.kv.KeyspaceScatterGather;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TwoGroupCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -26,7 +30,6 @@ import java.net.URI;
 import java.net.URL;
 import java.net.URLConnection;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -392,7 +395,7 @@ class ClusterWideCommandsTest {
     @Test
     void presenceIsKeptInTheGroupOfTheRoom() throws InterruptedException {
         String lobby = "/presence/%7Blobby%7D";
-        try (HttpClient http = HttpClient.newHttpClient();
+        try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient socket = new JsonWebSocketClient(http, groups.httpPort(2), "/ws", null)) {
             socket.ask("presence.join", "{'room':'{lobby}','member':'ann'}");
             assertThat(get(1, lobby)).contains("ann");
@@ -474,7 +477,7 @@ class ClusterWideCommandsTest {
         groups.start(2, "auth.enabled=false", "persistence.dir=" + empty);
         groups.awaitLeader(2);
 
-        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.member(2) + "\"}"))
+        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(2) + "\"}"))
                 .startsWith("409")
                 .contains("let everybody in");
         groups.stop(2);
@@ -498,7 +501,7 @@ class ClusterWideCommandsTest {
     @Order(Integer.MAX_VALUE)
     void metricsShowOnlyTheShardsThatTheGroupServes() throws Exception {
         groups.stop(2);
-        int shard = TwoGroupCluster.shardOf("leaving");
+        int shard = TestCluster.shardOf("leaving");
         try (RespClient client = groups.connect(1)) {
             client.call("AUTH", "ann", "password1");
             client.call("SET", "{leaving}key", "value");

@@ -5,6 +5,7 @@ import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.InMemoryGrid;
 import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -15,7 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** A grid that stops, splits, merges and loses messages at random, with a node that sends wrong and outdated hints. Thread-safe. */
-final class GridFaults implements AutoCloseable {
+public final class GridFaults implements AutoCloseable {
     private static final long STEP_MILLIS = 100;
     private static final int STEPS_PER_FAULT = 20;
 
@@ -25,22 +26,22 @@ final class GridFaults implements AutoCloseable {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
     // Confined to the timer.
-    private final Random random = new Random(Long.getLong("synap.seed", 1));
+    private final Random random = new Random(TestSeed.get());
     private long steps;
     private boolean sendsWrongHints;
 
-    GridFaults() {
+    public GridFaults() {
         var _ = faulty.consume(
                 ShardGroupAnnouncer.TOPIC,
                 (_, hint) -> lastHints.put(ByteBuffer.wrap(hint).getInt(), hint));
         var _ = timer.scheduleWithFixedDelay(this::step, 0, STEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    String[] settings(String... more) {
+    public String[] settings(String... more) {
         return grid.settings(more);
     }
 
-    SynapServer start(SynapConfig config) throws IOException {
+    public SynapServer start(SynapConfig config) throws IOException {
         return grid.start(config);
     }
 

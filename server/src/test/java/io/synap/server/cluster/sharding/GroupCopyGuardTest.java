@@ -13,6 +13,9 @@ import io.synap.server.Eventually;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.grid.SignedGrid;
 import io.synap.server.lifecycle.InMemoryGrid;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -114,8 +117,7 @@ class GroupCopyGuardTest {
 
         assertRefused("second", "copy of shard group 1");
         assertThat(groups.call(COPY, "CLUSTER", "NODES")).asString().hasLineCount(1);
-        assertThat(groups.post(
-                        COPY, "/cluster/move", "{\"shard\":" + ShardGroupCluster.shardOf("second") + ",\"group\":1}"))
+        assertThat(groups.post(COPY, "/cluster/move", "{\"shard\":" + TestCluster.shardOf("second") + ",\"group\":1}"))
                 .contains("copy of shard group 1");
         assertThat(groups.readiness(COPY)).startsWith("503").contains("lacks the data of group 2", "take-over 1");
 
@@ -136,14 +138,14 @@ class GroupCopyGuardTest {
         startCopy();
         awaitPollOf(1);
         String topology = groups.node(1).groups().list();
-        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.member(COPY))), null);
-        ShardGroupNameClient registry = ShardGroupNameClient.find(own, ClusterTopology.members(groups.member(1)));
+        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(COPY))), null);
+        ShardGroupNameClient registry = ShardGroupNameClient.find(own, ClusterTopology.members(groups.nodeEntry(1)));
 
         assertThatThrownBy(() -> registry.register("east", groups.node(COPY))).hasMessageContaining("copy of");
         groups.call(COPY, "CONFIG", "SET", "timeout", "700");
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isNotEqualTo(List.of("timeout", "700"));
         assertThat(groups.post(COPY, "/cluster/rebalance", "{}")).contains("copy of");
-        assertThat(groups.post(COPY, "/cluster/add-group", "{\"nodes\":\"" + groups.member(COPY) + "\"}"))
+        assertThat(groups.post(COPY, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(COPY) + "\"}"))
                 .contains("copy of");
         assertRefused("first", "copy of shard group 2");
 
@@ -192,7 +194,7 @@ class GroupCopyGuardTest {
         groups.stop(2);
         ClusterTopology known = ClusterTopology.of(groups.node(1).groups().list());
         new ShardMigrationCommitter(groups.node(1))
-                .storeTopology(known.with(2, ClusterTopology.members(groups.member(COPY))));
+                .storeTopology(known.with(2, ClusterTopology.members(groups.nodeEntry(COPY))));
 
         groups.start(2);
         groups.awaitLeader(2);
@@ -230,7 +232,7 @@ class GroupCopyGuardTest {
                     group,
                     "persistence.dir=" + folder.resolve("backup" + group),
                     "cluster.keep_data=true",
-                    "cluster.nodes=[" + groups.member(group).replace("127.0.0.1", "localhost") + "]");
+                    "cluster.nodes=[" + groups.nodeEntry(group).replace("127.0.0.1", "localhost") + "]");
         }
 
         Eventually.until(() -> groups.node(1).groups().recognition().isCopy()
@@ -250,7 +252,7 @@ class GroupCopyGuardTest {
                 "grid.enabled=false",
                 "cluster.host=127.0.0.2",
                 "cluster.node=n2",
-                "cluster.nodes=[" + groups.member(1).replace("n1@", "n2@") + "]");
+                "cluster.nodes=[" + groups.nodeEntry(1).replace("n1@", "n2@") + "]");
 
         assertThat(groups.node(COPY).failure()).isNull();
     }
@@ -266,7 +268,7 @@ class GroupCopyGuardTest {
                         COPY,
                         "cluster.keep_data=true",
                         "cluster.host=127.0.0.2",
-                        "cluster.nodes=[" + groups.member(1) + "]"))
+                        "cluster.nodes=[" + groups.nodeEntry(1) + "]"))
                 .hasMessageContaining("another server runs as the member");
     }
 }

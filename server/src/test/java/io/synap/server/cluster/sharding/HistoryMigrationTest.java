@@ -7,6 +7,8 @@ import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.tiering.RunId;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -258,14 +260,11 @@ class HistoryMigrationTest {
     }
 
     private MigrationProbe probe(int group) {
-        return new MigrationProbe(groups.server(group));
+        return new MigrationProbe(groups.member(group));
     }
 
     private ShardPlacement placement(int group) {
-        return groups.node(group)
-                .engine()
-                .shard(ShardGroupCluster.shardOf(ROOM))
-                .placement();
+        return groups.node(group).engine().shard(TestCluster.shardOf(ROOM)).placement();
     }
 
     private void restart(int group) throws IOException {

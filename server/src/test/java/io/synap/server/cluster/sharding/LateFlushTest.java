@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import io.synap.server.data.kv.KeyspaceScatterGather;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

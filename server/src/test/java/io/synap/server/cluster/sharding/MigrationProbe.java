@@ -5,9 +5,8 @@ import io.synap.protocol.tiering.RunId;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.SealedRoom;
+import io.synap.server.testkit.TestServer;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -24,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.Stream;
 
 /** Observes and disturbs the shard migrations that a member receives. Thread-safe. */
-public record MigrationProbe(SynapServer server) {
+public record MigrationProbe(TestServer server) {
     /** Runs before a request is handled; an exception is the response. */
     @FunctionalInterface
     public interface Action {
@@ -71,12 +70,12 @@ public record MigrationProbe(SynapServer server) {
     }
 
     public FileRunStore store() {
-        return Objects.requireNonNull(TestServer.node(server).history().store());
+        return Objects.requireNonNull(server.node().history().store());
     }
 
     /** The runs with an intact file. */
     public List<RunId> stored() {
-        return SealedRoom.files(TestServer.persistence(server).directory()).stream()
+        return SealedRoom.files(server.persistence().directory()).stream()
                 .map(RunId::parse)
                 .filter(store()::isStored)
                 .toList();
@@ -85,7 +84,7 @@ public record MigrationProbe(SynapServer server) {
     /** Takes the snapshots after which the released files are deleted. */
     public void snapshotTwice() {
         for (int i = 0; i < 2; i++) {
-            var _ = TestServer.persistence(server).snapshots().snapshotNow().join();
+            var _ = server.persistence().snapshots().snapshotNow().join();
         }
     }
 
@@ -107,7 +106,7 @@ public record MigrationProbe(SynapServer server) {
     }
 
     private ShardGroupRpcServer rpcServer() {
-        return ((ClusterMemberRuntime) field(server, "membership")).groups();
+        return ((ClusterMemberRuntime) field(server.instance(), "membership")).groups();
     }
 
     private static Object field(Object owner, String name) {

@@ -12,8 +12,9 @@ import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 final class MigrationSourceTest {
     private final TwoGroupCluster groups;
-    private final SynapServer server;
+    private final TestServer server;
     private final DataNode node;
 
     MigrationSourceTest(@TempDir Path folder) throws IOException {
@@ -37,7 +38,7 @@ final class MigrationSourceTest {
         List<String> settings =
                 List.of("persistence.dir=" + folder.resolve("source"), "http.enabled=false", "resp.port=0");
         server = TestServer.start(SynapConfig.load(null, Map.of(), settings));
-        node = TestServer.node(server);
+        node = server.node();
     }
 
     @AfterEach
@@ -50,7 +51,7 @@ final class MigrationSourceTest {
     void resumedCutoverMarksItsCopyOnlyWhenAllMembersKnowTheMark() throws Exception {
         groups.move("returned", 2);
         groups.move("returned", 1);
-        Shard copy = node.engine().shard(ShardGroupCluster.shardOf("returned"));
+        Shard copy = node.engine().shard(TestCluster.shardOf("returned"));
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         new ShardMigrationCommitter(node).setPlacement(copy.index(), ShardPlacement.FIRST, leaving);
 
@@ -69,10 +70,10 @@ final class MigrationSourceTest {
     }
 
     private void resumeCutover(Shard shard) throws IOException, InterruptedException {
-        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.member(1))), null);
+        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(1))), null);
         try (ShardLeaderClient target = new ShardLeaderClientFactory(groups.node(1), own).of(2)) {
             ShardMigrationCommitter writer = new ShardMigrationCommitter(node);
-            new MigrationSource(node, TestServer.log(server), writer, target, shard.index(), 2).run();
+            new MigrationSource(node, server.log(), writer, target, shard.index(), 2).run();
         }
     }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
-import io.synap.server.lifecycle.InProcessServerFixture;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestServer;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -96,9 +98,9 @@ class RemovedGroupReadinessTest {
     }
 
     /** Starts a node in the group of the preceding one. It restarts after its full sync. */
-    private static InProcessServerFixture startSecondMember(
-            ShardGroupCluster groups, Path folder, int node, boolean isSpare) throws IOException {
-        return new InProcessServerFixture(
+    private static TestServer startSecondMember(ShardGroupCluster groups, Path folder, int node, boolean isSpare)
+            throws IOException {
+        return TestServer.restarting(
                 folder.resolve("second"),
                 "http.port=" + groups.httpPort(node),
                 "cluster.enabled=true",
@@ -119,7 +121,7 @@ class RemovedGroupReadinessTest {
 
     /** The setting that makes two nodes n1 and n2 of one group. */
     private static String pair(ShardGroupCluster groups, int first, int second) {
-        return "cluster.nodes=[" + groups.member(first) + ","
-                + groups.member(second).replace("n1@", "n2@") + "]";
+        return "cluster.nodes=[" + groups.nodeEntry(first) + ","
+                + groups.nodeEntry(second).replace("n1@", "n2@") + "]";
     }
 }

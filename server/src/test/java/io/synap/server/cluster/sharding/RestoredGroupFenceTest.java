@@ -12,6 +12,8 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -136,7 +138,7 @@ class RestoredGroupFenceTest {
         restoreFolder("backup2", "restored2");
         groups.start(2, "persistence.dir=" + folder.resolve("restored2"), "cluster.keep_data=true");
         groups.awaitLeader(2);
-        int shard = ShardGroupCluster.shardOf("left");
+        int shard = TestCluster.shardOf("left");
         Supplier<String> takeOver = () -> groups.post(2, "/cluster/take-over", "{\"group\":2,\"lost\":[3]}");
 
         // Group 1 lists the shard as after a restore. While the lock is held, its poll cannot drop it.
@@ -191,7 +193,7 @@ class RestoredGroupFenceTest {
 
     @Test
     void lostGroupKeepsAShardThatWasLeavingForTheGroupThatTookItOver() throws Exception {
-        int shard = ShardGroupCluster.shardOf("left");
+        int shard = TestCluster.shardOf("left");
         groups.move("{left}", 2);
         groups.stop(1);
         new ShardMigrationCommitter(groups.node(2))
@@ -219,7 +221,7 @@ class RestoredGroupFenceTest {
 
     @Test
     void lostGroupKeepsAShardThatWasLeavingForAnotherLostGroup() throws Exception {
-        int shard = ShardGroupCluster.shardOf("left");
+        int shard = TestCluster.shardOf("left");
         addThirdGroup();
         groups.move("{left}", 2);
         groups.stop(3);
@@ -275,7 +277,7 @@ class RestoredGroupFenceTest {
 
         startRestored(true);
 
-        Shard copy = groups.node(1).engine().shard(ShardGroupCluster.shardOf("left"));
+        Shard copy = groups.node(1).engine().shard(TestCluster.shardOf("left"));
         Eventually.until(() -> copy.placement().equals(new ShardPlacement(State.AWAY, 3, 2)));
         assertThat(groups.call(3, "GET", "{left}key")).isEqualTo("old");
     }
@@ -283,12 +285,12 @@ class RestoredGroupFenceTest {
     private Shard restoreCutover(int... route) throws Exception {
         backUpCutover(route);
         startRestored(true);
-        return groups.node(1).engine().shard(ShardGroupCluster.shardOf("left"));
+        return groups.node(1).engine().shard(TestCluster.shardOf("left"));
     }
 
     /** Backs group 1 up in a cutover to group 2, moves the shard on through some groups, and unpacks the backup. */
     private void backUpCutover(int... route) throws Exception {
-        int shard = ShardGroupCluster.shardOf("left");
+        int shard = TestCluster.shardOf("left");
         groups.stop(2);
         new ShardMigrationCommitter(groups.node(1))
                 .setPlacement(shard, ShardPlacement.FIRST, new ShardPlacement(State.LEAVING, 2, 1));
@@ -315,8 +317,8 @@ class RestoredGroupFenceTest {
     }
 
     private void assertKeptButRefused(int group, String tag) {
-        Shard shard = groups.node(group).engine().shard(ShardGroupCluster.shardOf(tag));
-        Eventually.until(() -> groups.server(group).failed()
+        Shard shard = groups.node(group).engine().shard(TestCluster.shardOf(tag));
+        Eventually.until(() -> groups.member(group).instance().failed()
                 || (shard.placement().state() != State.LEAVING
                         && shard.placement().group() != 0));
         assertThat(groups.node(group).failure()).isNull();

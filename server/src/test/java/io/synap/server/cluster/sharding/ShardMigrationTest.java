@@ -11,8 +11,9 @@ import io.synap.replication.raft.RaftGroupClient;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ class ShardMigrationTest {
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
         groups = new TwoGroupCluster(folder);
-        String add = "{\"nodes\":\"" + groups.member(2) + "\"}";
+        String add = "{\"nodes\":\"" + groups.nodeEntry(2) + "\"}";
         groups.call(2, "SET", "forgotten", "1");
         assertThat(groups.post(1, "/cluster/add-group", add)).startsWith("409").contains("have data");
         groups.call(2, "DEL", "forgotten");
@@ -57,7 +58,7 @@ class ShardMigrationTest {
 
     private static String moved(String key, int to) {
         return "MOVED " + groups.call(1, "CLUSTER", "KEYSLOT", key) + " 127.0.0.1:"
-                + groups.server(to).respPort();
+                + groups.member(to).respPort();
     }
 
     @Test
@@ -206,7 +207,7 @@ class ShardMigrationTest {
         groups.move("{a}", 2);
 
         assertThat(groups.call(1, "GET", "{a}key")).isEqualTo(moved("{a}key", 2));
-        assertThat(groups.node(1).engine().shard(TwoGroupCluster.shardOf("a")).keyCount())
+        assertThat(groups.node(1).engine().shard(TestCluster.shardOf("a")).keyCount())
                 .isZero();
         assertThat(groups.call(2, "GET", "{a}large")).isEqualTo(large);
         String rank = "redis.call('select', 3) return redis.call('zrank', KEYS[1], 2000)";
@@ -299,7 +300,7 @@ class ShardMigrationTest {
 
     @Test
     void waitingClientsFollowTheQueue() throws Exception {
-        int shard = TwoGroupCluster.shardOf("f1");
+        int shard = TestCluster.shardOf("f1");
         groups.call(1, "QCREATE", "{f1}jobs");
         try (RespClient resp = groups.connect(1);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -326,7 +327,7 @@ class ShardMigrationTest {
         try (RespClient client = groups.connect(1)) {
             client.send(command.split(" "));
             client.flush();
-            Eventually.until(() -> groups.node(1).waiters().count(TwoGroupCluster.shardOf("blocked")) == 1);
+            Eventually.until(() -> groups.node(1).waiters().count(TestCluster.shardOf("blocked")) == 1);
             groups.move("{blocked}", 2);
             assertThat(client.receive()).isEqualTo(new RespClient.ErrorReply(moved("{blocked}", 2)));
         } finally {
@@ -384,7 +385,7 @@ class ShardMigrationTest {
     /** As if the leader had failed in the last step, before and after the other group has got everything. */
     @Test
     void shardThatIsLeavingArrivesByItself() throws Exception {
-        int shard = TwoGroupCluster.shardOf("j1");
+        int shard = TestCluster.shardOf("j1");
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         Shard former = groups.node(1).engine().shard(shard);
@@ -405,7 +406,7 @@ class ShardMigrationTest {
     /** As if the groups were restored from backups. */
     @Test
     void groupWithEarlierDataDoesNotServeItAndLostShardsCanBeTakenOver() throws Exception {
-        int shard = TwoGroupCluster.shardOf("k1");
+        int shard = TestCluster.shardOf("k1");
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         groups.move("{k1}", 2);
         new ShardMigrationCommitter(groups.node(1)).setPlacement(shard, away, ShardPlacement.FIRST);
@@ -432,12 +433,12 @@ class ShardMigrationTest {
     @Test
     void clusterClientsAreToldBothGroups() {
         groups.move("{h1}", 2);
-        int first = HashSlots.firstSlot(TwoGroupCluster.shardOf("h1"));
+        int first = HashSlots.firstSlot(TestCluster.shardOf("h1"));
         for (int group = 1; group <= 2; group++) {
             assertThat(groups.call(group, "CLUSTER", "SLOTS"))
                     .asString()
                     .contains("[" + first + ", " + (first + 255) + ", [127.0.0.1, "
-                            + groups.server(2).respPort());
+                            + groups.member(2).respPort());
             assertThat(groups.call(group, "CLUSTER", "INFO")).asString().contains("cluster_state:ok", "cluster_size:2");
         }
         assertThat(groups.call(1, "CLUSTER", "MYID")).isNotEqualTo(groups.call(2, "CLUSTER", "MYID"));
@@ -456,7 +457,7 @@ class ShardMigrationTest {
                 .startsWith("400");
         assertThat(groups.tryMove("{i1}", 3)).startsWith("400").contains("no group 3");
         assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"db4\"}")).startsWith("400");
-        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.member(1) + "\"}"))
+        assertThat(groups.post(1, "/cluster/add-group", "{\"nodes\":\"" + groups.nodeEntry(1) + "\"}"))
                 .startsWith("409")
                 .contains("first group");
     }
@@ -466,8 +467,9 @@ class ShardMigrationTest {
     void rpcWithoutAThreadDoesNotCountAsInFlight() {
         DataNode node = groups.node(2);
         var present = node.groups().scatterGather();
-        RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.member(2))), null);
-        ShardGroupRpcServer office = new ShardGroupRpcServer(node, group, TestServer.log(groups.server(2)));
+        RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(2))), null);
+        ShardGroupRpcServer office =
+                new ShardGroupRpcServer(node, group, groups.member(2).log());
         node.groups().scatterGather(present);
         office.close();
         for (int i = 0; i < 100; i++) {

@@ -19,12 +19,14 @@ import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.core.value.BoundedJsonParser;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +60,7 @@ class SocketsAcrossGroupsTest {
     private static final AtomicInteger DISCONNECTS = new AtomicInteger();
 
     private static TwoGroupCluster groups;
-    private static HttpClient http;
+    private static TestHttpClient http;
     private static SynapClient client;
 
     @BeforeAll
@@ -70,7 +72,7 @@ class SocketsAcrossGroupsTest {
                 "websocket.output_bytes_max=2mb");
         groups.authorize("Bearer " + KEY);
         groups.join();
-        http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        http = new TestHttpClient();
         client = SynapClient.connect(new ClientOptions()
                 .endpoint("127.0.0.1:" + groups.httpPort(1))
                 .key(KEY)
@@ -158,7 +160,7 @@ class SocketsAcrossGroupsTest {
     void requestForAShardThatHasJustReturnedWaitsForEarlierOnes() {
         groups.move("{q}", 2);
         join(client.kv().set("{q}count", "0"));
-        int shard = TwoGroupCluster.shardOf("q");
+        int shard = TestCluster.shardOf("q");
         CompletableFuture<Void> move =
                 CompletableFuture.runAsync(() -> groups.move("{q}", 1), Thread::startVirtualThread);
         Eventually.until(() -> !groups.node(2).engine().shard(shard).isServed());
@@ -258,12 +260,10 @@ class SocketsAcrossGroupsTest {
         String last = "";
         for (int to : new int[] {2, 1}) {
             join(client.rooms().publish("{d}room", "before " + to));
-            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + groups.httpPort(1)
-                            + "/api/v1/streams/%7Bd%7Droom/events/live?from=first"))
-                    .headers("Authorization", "Bearer " + KEY, "Last-Event-ID", last)
-                    .build();
-            try (Stream<String> body =
-                    http.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+            TestRequest request = TestRequest.to(
+                            groups.httpPort(1), "/api/v1/streams/%7Bd%7Droom/events/live?from=first")
+                    .headers("Authorization", "Bearer " + KEY, "Last-Event-ID", last);
+            try (Stream<String> body = http.lines(request)) {
                 Iterator<String> lines = body.iterator();
                 for (String line = lines.next(); !line.equals("event: event"); line = lines.next()) {
                     last = line.startsWith("id: ") ? line.substring(4) : last;
@@ -379,9 +379,9 @@ class SocketsAcrossGroupsTest {
     @Test
     void embeddedClientIsToldWhichGroupHasTheShard() {
         groups.move("{h}", 2);
-        try (SynapClient embedded = SynapClient.over(groups.server(1).transport(), new ClientOptions())) {
+        try (SynapClient embedded = SynapClient.over(groups.member(1).transport(), new ClientOptions())) {
             assertThatThrownBy(() -> embedded.kv().blocking().get("{h}key"))
-                    .hasMessageContaining("group 2 of the cluster serves shard " + TwoGroupCluster.shardOf("h"));
+                    .hasMessageContaining("group 2 of the cluster serves shard " + TestCluster.shardOf("h"));
         }
     }
 

@@ -6,6 +6,7 @@ import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;

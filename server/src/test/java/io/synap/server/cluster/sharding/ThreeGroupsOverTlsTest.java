@@ -12,7 +12,9 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.core.topology.ShardGroupTopology;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -228,14 +230,14 @@ class ThreeGroupsOverTlsTest {
                 authority.file("member" + group + ".crt").toFile(),
                 authority.authority().toFile());
         return new ShardLeaderClientFactory(
-                groups.node(group), new RaftGroupClient(List.of(ClusterMember.parse(groups.member(group))), tls));
+                groups.node(group), new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(group))), tls));
     }
 
     /** The level rises while the target is asked whether it accepts the former one. */
     @Test
     void shardStaysIfItCanHaveDataThatTheTargetCannotRead() throws Exception {
         DataNode node = groups.node(1);
-        int shard = ShardGroupCluster.shardOf("g1");
+        int shard = TestCluster.shardOf("g1");
         ShardLeaderClientFactory raising =
                 new ShardLeaderClientFactory(node, clients(1).own(), () -> {
                     node.featureLevel().confirm(FeatureLevel.MAX + 1);
@@ -243,7 +245,7 @@ class ThreeGroupsOverTlsTest {
                 });
         try (ShardLeaderClient target = raising.of(2)) {
             MigrationSource source = new MigrationSource(
-                    node, TestServer.log(groups.server(1)), new ShardMigrationCommitter(node), target, shard, 2);
+                    node, groups.member(1).log(), new ShardMigrationCommitter(node), target, shard, 2);
             assertThatThrownBy(source::run).hasMessageContaining("feature level has risen");
             assertThat(groups.tryMove("{g1}", 3)).startsWith("409").contains("upgrade it first");
             assertThat(node.engine().shard(shard).isServed()).isTrue();

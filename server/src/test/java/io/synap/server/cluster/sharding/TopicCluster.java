@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -23,7 +25,7 @@ record TopicCluster(ShardGroupCluster groups) {
             groups.move(topic + "/" + partition, 1 + partition / 2);
         }
         for (int partition = 0; partition < 4; partition++) {
-            assertThat(groups.node(1).groups().owner(ShardGroupCluster.shardOf(topic + "/" + partition)))
+            assertThat(groups.node(1).groups().owner(TestCluster.shardOf(topic + "/" + partition)))
                     .as("the partitions of '%s' are in different shards", topic)
                     .isEqualTo(1 + partition / 2);
         }

@@ -12,6 +12,8 @@ import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopicTable;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -101,7 +103,7 @@ class TopicRecoveryTest {
         stopUntilNoticed(2);
         new ShardMigrationCommitter(groups.node(1))
                 .setPlacement(
-                        ShardGroupCluster.shardOf("leaving"),
+                        TestCluster.shardOf("leaving"),
                         ShardPlacement.FIRST,
                         new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
 
@@ -205,7 +207,8 @@ class TopicRecoveryTest {
     /** Answers as a group whose disk has space only for removals. */
     @SuppressWarnings("unchecked")
     private void refuseCreations(int group) throws ReflectiveOperationException {
-        ShardGroupRpcServer server = ((ClusterMemberRuntime) field(groups.server(group), "membership")).groups();
+        ShardGroupRpcServer server =
+                ((ClusterMemberRuntime) field(groups.member(group).instance(), "membership")).groups();
         Map<String, RpcHandler> handlers = (Map<String, RpcHandler>) field(server, "handlers");
         RpcHandler real = Objects.requireNonNull(handlers.get("change topic parts"));
         handlers.put("change topic parts", request -> {

@@ -18,6 +18,9 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.SystemRecordService;
 import io.synap.server.core.topology.SharedTopic;
 import io.synap.server.core.topology.SharedTopicTable;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -185,7 +188,7 @@ class TopicsAcrossGroupsTest {
                         .get("next_offset")
                         .asInt())
                 .isEqualTo(2);
-        int owner = groups.node(1).groups().owner(TwoGroupCluster.shardOf("ledger"));
+        int owner = groups.node(1).groups().owner(TestCluster.shardOf("ledger"));
         Eventually.until(() -> groups.metrics(owner)
                 .lines()
                 .anyMatch(line -> line.matches("synap_consumer_group_lag.*ledger.* 2(\\.0)?")));
@@ -203,7 +206,7 @@ class TopicsAcrossGroupsTest {
     @Test
     void embeddedClientCreatesAndDescribesATopicAndPublishesWithoutAKeyInItsGroup() {
         cluster.spread("inner");
-        try (SynapClient embedded = SynapClient.over(groups.server(2).transport(), new ClientOptions())) {
+        try (SynapClient embedded = SynapClient.over(groups.member(2).transport(), new ClientOptions())) {
             join(embedded.topics().create("inner", 4));
             for (int i = 0; i < 4; i++) {
                 assertThat(join(embedded.topics().publish("inner", NewEvent.of("x")))

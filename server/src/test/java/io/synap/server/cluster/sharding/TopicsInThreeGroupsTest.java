@@ -8,6 +8,9 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -92,8 +95,7 @@ class TopicsInThreeGroupsTest {
 
     private static List<Integer> partitionsIn(int group) {
         return IntStream.range(0, PARTITIONS)
-                .filter(partition ->
-                        groups.node(1).groups().owner(ShardGroupCluster.shardOf("large/" + partition)) == group)
+                .filter(partition -> groups.node(1).groups().owner(TestCluster.shardOf("large/" + partition)) == group)
                 .boxed()
                 .toList();
     }

@@ -4,12 +4,11 @@ import static io.synap.server.core.hook.HookServerFixture.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TwoGroupCluster;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -42,7 +41,7 @@ class ClusterHooksTest {
                 // Too large for a header.
                 backend.on(
                         "connect", "ann", 200, "{'user':'ann','permissions':" + Collections.nCopies(250, grant) + "}");
-                Eventually.until(() -> LeaderForwardingPolicy.servesOwnClients(TestServer.node(follower.server())));
+                Eventually.until(() -> LeaderForwardingPolicy.servesOwnClients(follower.node()));
                 chat(backend, follower.port());
             } finally {
                 members.forEach(LogServerFixture::close);
@@ -51,7 +50,7 @@ class ClusterHooksTest {
     }
 
     private static boolean leads(LogServerFixture member) {
-        return TestServer.node(member.server()).role() == ReplicationRole.PRIMARY;
+        return member.node().role() == ReplicationRole.PRIMARY;
     }
 
     @Test

@@ -2,20 +2,19 @@ package io.synap.server.core.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.TempDirectories;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.TestHttpClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 
 /** A server with its backend, which the tests share. Each test has users and names of its own. */
 final class HookServerFixture {
-    static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    static final TestHttpClient HTTP = new TestHttpClient();
     static final FakeHookBackend BACKEND = new FakeHookBackend();
     static final SteppedClock CLOCK = new SteppedClock();
     static final LogServerFixture SERVER = start("resp.enabled=true", "resp.port=0");

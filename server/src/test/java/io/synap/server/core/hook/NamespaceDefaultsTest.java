@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.extension.http.WebhookSignature;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,16 +2,13 @@ package io.synap.server.core.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 /** A heap that fills up leads to refusals, not to the end of the process. */
 @Timeout(60)
 final class RetainedHeapLimitTest {
-    private static SynapServer server;
+    private static TestServer server;
     private static String address;
 
     private final FakeHeap heap = new FakeHeap();
@@ -33,7 +30,7 @@ final class RetainedHeapLimitTest {
     @BeforeAll
     static void start() throws IOException {
         server = TestServer.start("persistence.enabled=false");
-        address = TestServer.httpAddress(server);
+        address = server.httpAddress();
     }
 
     @AfterAll
@@ -98,9 +95,7 @@ final class RetainedHeapLimitTest {
     @Test
     void aFullHeapRefusesWhatWouldStayAndServesWhatExists() throws Exception {
         try (RespClient redis = new RespClient(server.respPort());
-                HttpClient http = HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build()) {
+                TestHttpClient http = new TestHttpClient()) {
             prepare(redis, http);
             heap.collected(61, 0);
             long before = LimitHitCounter.HEAP.count();
@@ -164,9 +159,7 @@ final class RetainedHeapLimitTest {
     void aLongReplyNeedsMemoryOfRequests() throws Exception {
         RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
         try (RespClient redis = new RespClient(server.respPort());
-                HttpClient http = HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build()) {
+                TestHttpClient http = new TestHttpClient()) {
             for (int i = 0; i < 50; i++) {
                 redis.call("SET", i + "k".repeat(10_000), "v");
             }
@@ -185,7 +178,7 @@ final class RetainedHeapLimitTest {
         }
     }
 
-    private void prepare(RespClient redis, HttpClient http) throws Exception {
+    private void prepare(RespClient redis, TestHttpClient http) throws Exception {
         call(redis, "QCREATE q");
         call(redis, "QCREATE few");
         call(redis, "XADD r * a b");
@@ -201,7 +194,7 @@ final class RetainedHeapLimitTest {
         }
     }
 
-    private void useWhatExists(RespClient redis, HttpClient http) throws Exception {
+    private void useWhatExists(RespClient redis, TestHttpClient http) throws Exception {
         for (String command : List.of(
                 "SET key value",
                 "QCREATE q LEASE 5000",
@@ -226,20 +219,20 @@ final class RetainedHeapLimitTest {
         return String.valueOf(redis.call(command.split(" ", -1)));
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1/" + path));
+    private TestRequest request(String path) {
+        return TestRequest.to("http://" + address + "/api/v1/" + path);
     }
 
-    private String post(HttpClient http, String path, String body) throws Exception {
-        return send(http, request(path).POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    private String post(TestHttpClient http, String path, String body) throws Exception {
+        return send(http, request(path).post(body.replace('\'', '"')));
     }
 
-    private static String send(HttpClient http, HttpRequest.Builder request) throws Exception {
-        return http.send(request.build(), BodyHandlers.ofString()).body();
+    private static String send(TestHttpClient http, TestRequest request) throws Exception {
+        return http.send(request).body();
     }
 
     /** The first message of a WebSocket, or the reason why it was closed. */
-    private String firstAnswer(HttpClient http, String path, String command) {
+    private String firstAnswer(TestHttpClient http, String path, String command) {
         CompletableFuture<String> answer = new CompletableFuture<>();
         WebSocket socket = http.newWebSocketBuilder()
                 .buildAsync(URI.create("ws://" + address + path), new WebSocket.Listener() {

@@ -1,10 +1,7 @@
 package io.synap.server.core.logging;
 
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.synap.server.testkit.MockHttpServer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,13 +13,12 @@ public final class FakeLogCollector implements AutoCloseable {
     private record Batch(String path, String authorization, String body) {}
 
     private final List<Batch> accepted = Collections.synchronizedList(new ArrayList<>());
-    private final HttpServer server;
+    private final MockHttpServer server;
     private volatile int status = 200;
     private final AtomicInteger refused = new AtomicInteger();
 
-    public FakeLogCollector() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
+    public FakeLogCollector() {
+        server = new MockHttpServer(exchange -> {
             // One character for each byte, because the body may be binary.
             String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.ISO_8859_1);
             int answer = status;
@@ -32,14 +28,12 @@ public final class FakeLogCollector implements AutoCloseable {
             } else {
                 refused.incrementAndGet();
             }
-            exchange.sendResponseHeaders(answer, -1);
-            exchange.close();
+            MockHttpServer.respond(exchange, answer, "");
         });
-        server.start();
     }
 
     public String url() {
-        return "http://127.0.0.1:" + server.getAddress().getPort();
+        return server.url();
     }
 
     void answer(int code) {
@@ -75,6 +69,6 @@ public final class FakeLogCollector implements AutoCloseable {
 
     @Override
     public void close() {
-        server.stop(0);
+        server.close();
     }
 }

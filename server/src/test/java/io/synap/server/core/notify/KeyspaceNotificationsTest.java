@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.core.node.ExpirySweeper;
+import io.synap.server.testkit.TestSeed;
 import io.synap.server.transport.resp.KeyspaceNotificationCollector;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RedisComparisonTest;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class KeyspaceNotificationsTest {
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    private static final long SEED = TestSeed.get();
     /** The number of commands that are compared at a time. */
     private static final int CHUNK = 20;
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.server.core.quota.RateLimitSettings.Rate;
+import io.synap.server.testkit.TestSeed;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,17 +16,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The settlement of quotas between nodes, on a simulated clock and network. */
 final class QuotaSimulationTest {
-    private static final long SEED = Long.getLong("synap.seed", 1);
+    private static final long SEED = TestSeed.get();
     private static final Rate DEFAULT = new Rate(1_000, 1, 100);
     private static final Rate PUBLIC = new Rate(100, 900, 100);
     private static final int SECONDS = 10;
 
     private SimulatedQuotaCluster cluster = new SimulatedQuotaCluster(3, DEFAULT, SEED);
-
-    @BeforeAll
-    static void printSeed() {
-        System.out.println("-Dsynap.seed=" + SEED);
-    }
 
     private static double[] rates(String perNode) {
         return Arrays.stream(perNode.split(" ", -1))

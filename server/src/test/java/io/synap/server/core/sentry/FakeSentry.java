@@ -4,12 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.extension.text.SnakeCaseJson;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.synap.server.testkit.MockHttpServer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -22,7 +18,7 @@ public final class FakeSentry implements AutoCloseable {
     private record Received(String path, String type, String authentication, String body) {}
 
     private final BlockingQueue<Received> received = new LinkedBlockingQueue<>(1000);
-    private final HttpServer server;
+    private final MockHttpServer server;
 
     volatile int status = 200;
     volatile Map<String, String> headers = Map.of();
@@ -30,27 +26,22 @@ public final class FakeSentry implements AutoCloseable {
     volatile CompletableFuture<Boolean> gate = CompletableFuture.completedFuture(true);
 
     public FakeSentry() {
-        try {
-            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
-                try (exchange) {
-                    received.add(new Received(
-                            exchange.getRequestMethod() + " " + exchange.getRequestURI(),
-                            exchange.getRequestHeaders().getFirst("Content-Type"),
-                            exchange.getRequestHeaders().getFirst("X-Sentry-Auth"),
-                            new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
-                    gate.join();
-                    headers.forEach(exchange.getResponseHeaders()::add);
-                    exchange.sendResponseHeaders(status, -1);
-                }
-            });
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
-        server.start();
+        server = new MockHttpServer(exchange -> {
+            try (exchange) {
+                received.add(new Received(
+                        exchange.getRequestMethod() + " " + exchange.getRequestURI(),
+                        exchange.getRequestHeaders().getFirst("Content-Type"),
+                        exchange.getRequestHeaders().getFirst("X-Sentry-Auth"),
+                        MockHttpServer.readBody(exchange)));
+                gate.join();
+                headers.forEach(exchange.getResponseHeaders()::add);
+                exchange.sendResponseHeaders(status, -1);
+            }
+        });
     }
 
     public String dsn() {
-        return "http://abc123@127.0.0.1:" + server.getAddress().getPort() + "/behind/42";
+        return "http://abc123@127.0.0.1:" + server.port() + "/behind/42";
     }
 
     /** The event of the next request, whose envelope must be right. */
@@ -78,6 +69,6 @@ public final class FakeSentry implements AutoCloseable {
     @Override
     public void close() {
         gate.complete(true);
-        server.stop(0);
+        server.close();
     }
 }

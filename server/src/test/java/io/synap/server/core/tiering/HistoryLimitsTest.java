@@ -9,7 +9,7 @@ import io.synap.client.room.RoomSettings;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.NodeHistory;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

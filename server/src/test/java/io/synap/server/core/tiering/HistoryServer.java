@@ -7,8 +7,7 @@ import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +32,7 @@ final class HistoryServer implements AutoCloseable {
     }
 
     DataNode node() {
-        return TestServer.node(http.server());
+        return http.node();
     }
 
     FileRunStore store() {

@@ -17,8 +17,9 @@ import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
 import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,11 +27,7 @@ import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -63,7 +60,7 @@ class TlsTest {
     Path folder;
 
     private TestCertificateAuthority authority;
-    private final List<SynapServer> started = new ArrayList<>();
+    private final List<TestServer> started = new ArrayList<>();
 
     @BeforeEach
     void issueCertificate() throws Exception {
@@ -73,7 +70,7 @@ class TlsTest {
 
     @AfterEach
     void stop() {
-        started.forEach(SynapServer::close);
+        started.forEach(TestServer::close);
     }
 
     private void start(String... sets) throws IOException {
@@ -95,7 +92,7 @@ class TlsTest {
     }
 
     private int httpPort() {
-        return TestServer.httpPort(started.getLast());
+        return started.getLast().httpPort();
     }
 
     private TlsFiles trusting() {
@@ -103,12 +100,8 @@ class TlsTest {
     }
 
     private String get(String path) throws Exception {
-        try (HttpClient http =
-                HttpClient.newBuilder().sslContext(trusting().context()).build()) {
-            HttpResponse<String> response = http.send(
-                    HttpRequest.newBuilder(URI.create("https://localhost:" + httpPort() + path))
-                            .build(),
-                    BodyHandlers.ofString());
+        try (TestHttpClient http = TestHttpClient.offeringHttp2(trusting().context())) {
+            HttpResponse<String> response = http.send(TestRequest.to("https://localhost:" + httpPort() + path));
             return response.statusCode() + " " + response.body();
         }
     }

@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -28,17 +26,14 @@ class SpanExportPipelineTest {
     private final AtomicInteger status = new AtomicInteger(200);
     private final Logger logger = (Logger) LoggerFactory.getLogger(CountingSpanExporter.class);
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private HttpServer collector;
+    private MockHttpServer collector;
 
     @BeforeEach
     void start() throws IOException {
-        collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        collector.createContext("/v1/traces", exchange -> {
+        collector = new MockHttpServer("/v1/traces", exchange -> {
             exchange.getRequestBody().readAllBytes();
-            exchange.sendResponseHeaders(status.get(), -1);
-            exchange.close();
+            MockHttpServer.respond(exchange, status.get(), "");
         });
-        collector.start();
         log.start();
         logger.addAppender(log);
     }
@@ -46,14 +41,12 @@ class SpanExportPipelineTest {
     @AfterEach
     void stop() {
         logger.detachAppender(log);
-        collector.stop(0);
+        collector.close();
     }
 
     private Map<String, String> environment(String... more) {
         Map<String, String> environment = new HashMap<>();
-        environment.put(
-                "OTEL_EXPORTER_OTLP_ENDPOINT",
-                "http://127.0.0.1:" + collector.getAddress().getPort());
+        environment.put("OTEL_EXPORTER_OTLP_ENDPOINT", collector.url());
         environment.put("OTEL_BSP_SCHEDULE_DELAY", "10");
         for (int i = 0; i < more.length; i += 2) {
             environment.put(more[i], more[i + 1]);

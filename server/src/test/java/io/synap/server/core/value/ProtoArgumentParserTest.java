@@ -12,6 +12,7 @@ import io.synap.protocol.v1.Request;
 import io.synap.protocol.v1.Value;
 import io.synap.protocol.v1.Values;
 import io.synap.protocol.wire.ProtobufTags;
+import io.synap.server.testkit.TestSeed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -37,7 +38,7 @@ final class ProtoArgumentParserTest {
 
     @Test
     void everyRequestIsReadAsItWas() {
-        Random random = RandomValues.seeded("ProtoArgumentParserTest");
+        Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < FRAMES; i++) {
             ClientFrame.Builder frame = ClientFrame.newBuilder();
@@ -87,7 +88,7 @@ final class ProtoArgumentParserTest {
 
     @Test
     void damageIsMalformedAndNothingElse() {
-        Random random = RandomValues.seeded("ProtoArgumentParserTest damage");
+        Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         int refused = 0;
         for (int i = 0; i < FRAMES; i++) {

@@ -12,6 +12,7 @@ import io.synap.protocol.v1.Answer;
 import io.synap.protocol.v1.Event;
 import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.Value;
+import io.synap.server.testkit.TestSeed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -46,7 +47,7 @@ final class ProtoResultEncoderTest {
 
     @Test
     void everyValueIsReadAsItWasAndIsAsShortAsItCanBe() {
-        Random random = RandomValues.seeded("ProtoResultEncoderTest");
+        Random random = new Random(TestSeed.get());
         RandomValues values = new RandomValues(random);
         for (int i = 0; i < VALUES; i++) {
             frame.clear();
@@ -71,7 +72,7 @@ final class ProtoResultEncoderTest {
 
     @Test
     void membersOfEventsAreSharedBySubscriptions() throws InvalidProtocolBufferException {
-        RandomValues values = new RandomValues(RandomValues.seeded("ProtoResultEncoderTest events"));
+        RandomValues values = new RandomValues(new Random(TestSeed.get()));
         for (int i = 0; i < VALUES / 10; i++) {
             frame.clear();
             ProtoResultEncoder members = ProtoResultEncoder.ofEvent(16);

@@ -25,12 +25,6 @@ public final class RandomValues {
         this.random = random;
     }
 
-    static Random seeded(String test) {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.err.println(test + " -Dsynap.seed=" + seed);
-        return new Random(seed);
-    }
-
     JsonNode next() {
         return next(4);
     }

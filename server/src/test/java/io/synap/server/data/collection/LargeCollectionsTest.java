@@ -2,7 +2,7 @@ package io.synap.server.data.collection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;

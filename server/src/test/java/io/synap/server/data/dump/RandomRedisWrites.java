@@ -1,11 +1,11 @@
 package io.synap.server.data.dump;
 
+import io.synap.server.testkit.TestSeed;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
-import org.slf4j.LoggerFactory;
 
 /** Writes of all types, in the forms that a primary rewrites when it propagates them. Many are refused, as intended. */
 final class RandomRedisWrites {
@@ -43,9 +43,7 @@ final class RandomRedisWrites {
     private final List<String> templates;
 
     RandomRedisWrites(boolean isValkey) {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
-        random = new SplittableRandom(seed);
+        random = new SplittableRandom(TestSeed.get());
         templates = List.of((OF_REDIS + (isValkey ? OF_VALKEY : "")).strip().split("; |\n", -1));
     }
 

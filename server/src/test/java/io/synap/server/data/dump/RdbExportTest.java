@@ -3,8 +3,8 @@ package io.synap.server.data.dump;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +79,7 @@ final class RdbExportTest extends RedisMigrationFixture {
         assertThat(export()).contains("hash slots have no reachable primary").endsWith("[1]");
 
         groups.start(2, "cluster.enabled=false", "persistence.dir=" + folder.resolve("group1/backups/part"));
-        String copy = "redis://127.0.0.1:" + groups.server(2).respPort();
+        String copy = "redis://127.0.0.1:" + groups.member(2).respPort();
         assertThat(start("import", "redis", copy, "--state", folder.resolve("state"))
                         .result())
                 .contains("does not serve all hash slots", "copy of shard group 1")

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.tls.TestCertificateAuthority;
-import io.synap.server.process.FaultProxy;
+import io.synap.server.testkit.FaultProxy;
+import io.synap.server.testkit.ShardGroupCluster;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.nio.file.Files;

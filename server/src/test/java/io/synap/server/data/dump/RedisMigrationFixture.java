@@ -10,10 +10,9 @@ import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.cli.RootCliCommand;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.ShardGroupCluster;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RedisProcess;
 import java.io.ByteArrayOutputStream;
@@ -65,7 +64,7 @@ abstract class RedisMigrationFixture {
         List<String> all = new ArrayList<>(List.of(
                 "persistence.dir=" + folder.resolve("data"), "http.port=0", "resp.port=" + port, "metrics.host=false"));
         all.addAll(List.of(settings));
-        SynapServer server = TestServer.start(SynapConfig.load(null, Map.of(), all));
+        TestServer server = TestServer.start(SynapConfig.load(null, Map.of(), all));
         stop = server::close;
         ours = keep(new RawRespConnection(port));
     }
@@ -92,7 +91,7 @@ abstract class RedisMigrationFixture {
         groups.add(2);
         groups.awaitKnown(2);
         groups.move("b", 2);
-        port = groups.server(1).respPort();
+        port = groups.member(1).respPort();
         return groups;
     }
 

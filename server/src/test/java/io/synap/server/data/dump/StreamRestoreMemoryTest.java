@@ -9,8 +9,7 @@ import io.synap.protocol.rdb.RdbValueElement.StreamId;
 import io.synap.server.control.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataMemoryBudget;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;
@@ -28,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class StreamRestoreMemoryTest {
     private static final String OK = "+OK\r\n";
 
-    private static SynapServer server;
+    private static TestServer server;
     private static RawRespConnection redis;
 
     @BeforeAll
@@ -51,7 +50,7 @@ final class StreamRestoreMemoryTest {
     }
 
     private static DataMemoryBudget budget() {
-        return TestServer.node(server).budget();
+        return server.node().budget();
     }
 
     private static void leaveFree(long bytes) {

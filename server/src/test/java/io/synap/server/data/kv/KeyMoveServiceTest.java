@@ -10,9 +10,8 @@ import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KeyMoveService.Kind;
 import io.synap.server.data.kv.KeyMoveService.Order;
 import io.synap.server.data.kv.KeyMoveService.StagedMove;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -22,11 +21,11 @@ import org.junit.jupiter.api.Test;
 final class KeyMoveServiceTest {
     @Test
     void aFormerLeaderRefusesACopyAtItsNextStep() throws IOException {
-        SynapServer server = TestServer.start("persistence.enabled=false");
+        TestServer server = TestServer.start("persistence.enabled=false");
         try (RespClient redis = new RespClient(server.respPort())) {
             Stream<String> members = IntStream.range(0, 10_000).mapToObj(Integer::toString);
             redis.call(Stream.concat(Stream.of("SADD", "large"), members).toArray(String[]::new));
-            DataNode node = TestServer.node(server);
+            DataNode node = server.node();
             Order copy = new Order(Kind.COPY, name("large"), name("copy"), 1, false);
             KeyMoveService moves = new KeyMoveService(node.newAccess());
 

@@ -11,6 +11,7 @@ import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.RateLimit.AcquireResult;
+import io.synap.server.testkit.TestSeed;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Instant;
@@ -93,8 +94,7 @@ final class RateLimitTest {
     /** A bucket of tokens is another way to compute the same. */
     @Test
     void randomHistoryEqualsABucketOfTokens() {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
         for (int round = 0; round < 20; round++) {
             BigDecimal most = BigDecimal.valueOf(random.nextLong(1, 50));
             long intervalMillis = random.nextLong(1, 400);
@@ -111,10 +111,8 @@ final class RateLimitTest {
                 boolean enough = rounded(tokens).compareTo(quantity) >= 0;
                 tokens = enough ? tokens.subtract(quantity) : tokens;
                 AcquireResult taken = take(limit, quantity.longValue());
-                assertThat(taken.allowed()).as("-Dsynap.seed=%d", seed).isEqualTo(enough);
-                assertThat(taken.remaining())
-                        .as("-Dsynap.seed=%d", seed)
-                        .isEqualTo(rounded(tokens).longValue());
+                assertThat(taken.allowed()).isEqualTo(enough);
+                assertThat(taken.remaining()).isEqualTo(rounded(tokens).longValue());
             }
         }
     }

@@ -3,7 +3,7 @@ package io.synap.server.data.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

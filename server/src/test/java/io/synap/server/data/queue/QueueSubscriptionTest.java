@@ -32,6 +32,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.completion.RedriveStartListener;
+import io.synap.server.testkit.TestSeed;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,7 +49,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 
 /** Subscriptions to a real queue on event loops of their own; publishers and others are the test's thread. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -352,8 +352,7 @@ final class QueueSubscriptionTest {
      */
     @Test
     void randomClientsNeverExceedThePrefetchAndLoseNothing() {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LoggerFactory.getLogger(QueueSubscriptionTest.class).info("seed {} (-Dsynap.seed)", seed);
+        long seed = TestSeed.get();
         Random random = new Random(seed);
         configure(Map.of(
                 QueueSetting.BACKOFF_MIN_MILLIS,

@@ -13,6 +13,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.testkit.TestSeed;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;
@@ -228,7 +229,7 @@ class ParallelScriptsTest {
 
     @Test
     void concurrentTransfersAreSerializable() throws Exception {
-        long seed = Long.getLong("synap.seed", 1);
+        long seed = TestSeed.get();
         List<Callable<long[]>> clients = IntStream.range(0, 3 * LOOPS)
                 .<Callable<long[]>>mapToObj(client -> () -> transfer(seed, client))
                 .toList();

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +15,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Random commands give the same replies on rooms with and without history. In a command, @ begins the name of a room. */
 class HistoryComparisonTest {
@@ -24,13 +24,11 @@ class HistoryComparisonTest {
     /** Times and epochs differ between rooms. */
     private static final Pattern VARYING = Pattern.compile("\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:)");
 
-    private final long seed = Long.getLong("synap.seed", System.nanoTime());
-    private final SplittableRandom random = new SplittableRandom(seed);
+    private final SplittableRandom random = new SplittableRandom(TestSeed.get());
     private int lastId;
 
     @Test
     void repliesAreThoseOfARoomInMemory(@TempDir Path folder) throws IOException {
-        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
         try (UncachedHistoryServer server = new UncachedHistoryServer(folder)) {
             for (int room = 0; room < 2; room++) {
                 server.call("SCREATE sealed" + room + " MEMORYBYTES 1");

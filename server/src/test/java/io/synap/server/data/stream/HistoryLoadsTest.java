@@ -11,9 +11,9 @@ import io.synap.client.transport.Caller;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     @Test
     void waitingReadersGetEventsThatArriveSealed() throws IOException {
         RespClient reader = server.send("XREAD COUNT 3 BLOCK 0 STREAMS none next 0 0");
-        Eventually.until(() -> server.node().waiters().count(ShardGroupCluster.shardOf("next")) > 0);
+        Eventually.until(() -> server.node().waiters().count(TestCluster.shardOf("next")) > 0);
         server.call("RENAME r next");
         assertThat(reader.receive()).isEqualTo(List.of(List.of("next", entries(0, 3))));
     }

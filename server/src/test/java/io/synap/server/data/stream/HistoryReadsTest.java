@@ -7,9 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.transport.mcp.McpClient;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
@@ -309,7 +308,7 @@ class HistoryReadsTest extends SealedRoomFixture {
 
     @Test
     void modelReadsSealedEvents() {
-        JsonNode reply = McpClient.at(TestServer.httpPort(server.server))
+        JsonNode reply = McpClient.at(server.server.httpPort())
                 .ask(
                         "tools/call",
                         Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "event_offset", 7)));

@@ -4,8 +4,8 @@ import static io.synap.server.data.stream.UncachedHistoryServer.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient.ErrorReply;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

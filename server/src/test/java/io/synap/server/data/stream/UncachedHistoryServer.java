@@ -9,18 +9,15 @@ import io.synap.protocol.HashSlots;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.JsonWebSocketClient;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestCluster;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,9 +38,8 @@ public final class UncachedHistoryServer implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int REPLY_MILLIS_MAX = 30_000;
 
-    final SynapServer server;
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    final TestServer server;
+    private final TestHttpClient http = new TestHttpClient();
     private final List<AutoCloseable> clients = new CopyOnWriteArrayList<>();
     private final RespClient redis;
 
@@ -65,7 +61,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
     }
 
     DataNode node() {
-        return TestServer.node(server);
+        return server.node();
     }
 
     FileRunStore store() {
@@ -99,7 +95,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
     }
 
     JsonWebSocketClient socket() {
-        var socket = new JsonWebSocketClient(http, TestServer.httpPort(server), "/ws", null);
+        var socket = new JsonWebSocketClient(http, server.httpPort(), "/ws", null);
         clients.add(socket);
         return socket;
     }
@@ -107,8 +103,8 @@ public final class UncachedHistoryServer implements AutoCloseable {
     /** Sends {@code METHOD path body}; the reply gets the member {@code http_status}. */
     CompletableFuture<JsonNode> request(String request) {
         String[] parts = request.replace('\'', '"').split(" ", 3);
-        var body = parts.length < 3 ? BodyPublishers.noBody() : BodyPublishers.ofString(parts[2]);
-        return http.sendAsync(to(parts[1]).method(parts[0], body).build(), BodyHandlers.ofByteArray())
+        String body = parts.length < 3 ? "" : parts[2];
+        return http.sendAsync(to(parts[1]).method(parts[0], body), BodyHandlers.ofByteArray())
                 .thenApply(reply -> {
                     try {
                         return ((ObjectNode) MAPPER.readTree(reply.body())).put("http_status", reply.statusCode());
@@ -124,11 +120,11 @@ public final class UncachedHistoryServer implements AutoCloseable {
 
     /** The lines of server-sent events. */
     Stream<String> events(String path) {
-        return http.sendAsync(to(path).build(), BodyHandlers.ofLines()).join().body();
+        return http.sendAsync(to(path), BodyHandlers.ofLines()).join().body();
     }
 
-    private HttpRequest.Builder to(String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + TestServer.httpAddress(server) + "/api/v1" + path));
+    private TestRequest to(String path) {
+        return server.request("/api/v1" + path);
     }
 
     /** Creates a room with events of 1 KB, and seals most of them. */
@@ -179,7 +175,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
         try {
             return node().history()
                     .sealer()
-                    .reseal(ShardGroupCluster.shardOf(room), Long.MAX_VALUE, store()::isStored, access);
+                    .reseal(TestCluster.shardOf(room), Long.MAX_VALUE, store()::isStored, access);
         } finally {
             access.endBatch();
         }
@@ -243,7 +239,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
             throw new IOException(failed);
         } finally {
             http.shutdownNow();
-            assertThat(server.close()).isTrue();
+            assertThat(server.stop()).isTrue();
         }
     }
 }

@@ -7,12 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,21 +33,16 @@ class AlertChannelTypesTest {
 
     private final AlertFixture project = new AlertFixture();
     private final List<Call> calls = new CopyOnWriteArrayList<>();
-    private final HttpServer receiver =
-            HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::receive);
-    private final String url = "http://127.0.0.1:" + receiver.getAddress().getPort();
+    private final MockHttpServer receiver = new MockHttpServer(this::receive);
+    private final String url = receiver.url();
 
     /** By the index of the call. */
     private final Map<Integer, Reply> replies = new ConcurrentHashMap<>();
 
-    AlertChannelTypesTest() throws IOException {
-        receiver.start();
-    }
-
     @AfterEach
     void close() {
         project.close();
-        receiver.stop(0);
+        receiver.close();
     }
 
     private void receive(HttpExchange exchange) throws IOException {

@@ -9,18 +9,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.alerting.notification.AlertCounters;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.MockHttpServer;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -41,34 +39,28 @@ class AlertChannelsTest {
 
     private final AlertFixture project = new AlertFixture();
     private final List<Call> calls = new CopyOnWriteArrayList<>();
-    private final HttpServer receiver =
-            HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::receive);
+    private final MockHttpServer receiver = new MockHttpServer(this::receive);
 
     /** 0 for no answer. */
     private volatile int status = 204;
 
-    AlertChannelsTest() throws IOException {
-        receiver.start();
-    }
-
     @AfterEach
     void close() {
         project.close();
-        receiver.stop(0);
+        receiver.close();
     }
 
     private void receive(HttpExchange exchange) throws IOException {
-        String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+        String body = MockHttpServer.readBody(exchange);
         calls.add(new Call(exchange.getRequestURI().toString(), exchange.getRequestHeaders(), body));
         if (status != 0) {
             exchange.getResponseHeaders().add("location", "/elsewhere");
-            exchange.sendResponseHeaders(status, -1);
-            exchange.close();
+            MockHttpServer.respond(exchange, status, "");
         }
     }
 
     private JsonNode webhook() {
-        String url = "http://127.0.0.1:" + receiver.getAddress().getPort() + "/token?key=4711";
+        String url = receiver.url() + "/token?key=4711";
         return project.post(
                         "/channels",
                         "{'id':'hook','type':'webhook','url':'" + url + "','attempts_max':2,'backoff_ms':100}")

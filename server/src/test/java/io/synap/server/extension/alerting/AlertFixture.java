@@ -11,7 +11,6 @@ import io.synap.logs.store.MiningControlMessage;
 import io.synap.server.Eventually;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +32,7 @@ public final class AlertFixture implements AutoCloseable {
     }
 
     public static ExtensionRuntime runtime() {
-        return TestServer.logs(SERVER.server()).runtime();
+        return SERVER.extensions().runtime();
     }
 
     LogServerFixture.Answer post(String below, String json) {

@@ -8,12 +8,10 @@ import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.logs.ShipperProgramsTest;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.vertx.core.Vertx;
 import io.vertx.core.parsetools.RecordParser;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,8 +34,8 @@ class AlertMailTest {
     Path folder;
 
     /** Empty while Mailpit does not answer with a success. */
-    private static String read(HttpClient http, String url) {
-        return http.sendAsync(HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString())
+    private static String read(TestHttpClient http, String url) {
+        return http.sendAsync(TestRequest.to(url))
                 .handle((answer, refused) -> answer == null || answer.statusCode() != 200 ? "" : answer.body())
                 .join();
     }
@@ -75,7 +73,7 @@ class AlertMailTest {
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("output").toFile())
                 .start();
-        try (HttpClient http = HttpClient.newHttpClient();
+        try (TestHttpClient http = new TestHttpClient();
                 LogServerFixture server = LogServerFixture.start(
                         "logs.smtp_host=127.0.0.1",
                         "logs.smtp_port=" + port,

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.PublishOptions;
@@ -19,11 +18,10 @@ import io.synap.jobs.JobService;
 import io.synap.jobs.JobSettings;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Base64;
@@ -85,7 +83,7 @@ class JobsTest {
 
     @Test
     void attemptsThatNoLookHasSeenAreCounted() {
-        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
+        JobService service = SERVER.extensions().runtime().get(JobService.class);
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String done = jobs.run("{}");
@@ -125,7 +123,7 @@ class JobsTest {
 
     @Test
     void aRedriveThatNoLookHasSeenEndsItsOwnRunOnly() {
-        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
+        JobService service = SERVER.extensions().runtime().get(JobService.class);
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
         ids.forEach(_ -> jobs.queues.reject(jobs.receive(), "first"));
@@ -211,24 +209,20 @@ class JobsTest {
     @Test
     void aWebhookIsSignedRetriedAndCalledOnlyForJobsOfTheServer() throws IOException, GeneralSecurityException {
         List<List<String>> calls = new CopyOnWriteArrayList<>();
-        HttpServer receiver =
-                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
-                    Headers headers = exchange.getRequestHeaders();
-                    String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-                    calls.add(List.of(
-                            headers.getFirst("webhook-id"),
-                            headers.getFirst("webhook-timestamp"),
-                            body,
-                            headers.getFirst("webhook-signature")));
-                    exchange.sendResponseHeaders(calls.size() == 1 ? 503 : 204, -1);
-                    exchange.close();
-                });
-        receiver.start();
-        try {
+        MockHttpServer receiver = new MockHttpServer(exchange -> {
+            Headers headers = exchange.getRequestHeaders();
+            String body = MockHttpServer.readBody(exchange);
+            calls.add(List.of(
+                    headers.getFirst("webhook-id"),
+                    headers.getFirst("webhook-timestamp"),
+                    body,
+                    headers.getFirst("webhook-signature")));
+            MockHttpServer.respond(exchange, calls.size() == 1 ? 503 : 204, "");
+        });
+        try (receiver) {
             JobQueueFixture jobs = new JobQueueFixture(
                     SERVER,
-                    "'handler':'webhook','backoff_ms':10,'url':'http://127.0.0.1:"
-                            + receiver.getAddress().getPort() + "/token'");
+                    "'handler':'webhook','backoff_ms':10,'url':'http://127.0.0.1:" + receiver.port() + "/token'");
             String id = jobs.run("{'payload':7}");
             assertThat(jobs.await(id, "completed").toString())
                     .contains("\"attempts\":2", "\"the receiver has answered 503", "\"status\":204");
@@ -252,8 +246,6 @@ class JobsTest {
                         .contains("no job of the history", "\"attempts\":1");
             }
             assertThat(calls).hasSize(2);
-        } finally {
-            receiver.stop(0);
         }
     }
 
@@ -273,7 +265,7 @@ class JobsTest {
                     ((HttpAndMailTransport.Receiver) arguments[5]).head(204, Map.of());
                     return CompletableFuture.completedFuture(true);
                 });
-        JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
+        JobService service = SERVER.extensions().runtime().get(JobService.class);
         JobService own = new JobService(
                 SERVER.store(),
                 SERVER.component(JobSettings.class),

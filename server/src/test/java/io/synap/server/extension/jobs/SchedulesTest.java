@@ -15,7 +15,6 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.server.Eventually;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +59,7 @@ class SchedulesTest {
     }
 
     private static JobService service() {
-        return TestServer.logs(SERVER.server()).runtime().get(JobService.class);
+        return SERVER.extensions().runtime().get(JobService.class);
     }
 
     private void create(String settings) {

@@ -14,10 +14,9 @@ import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,8 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Analyses of files, ranges and rooms. */
 @Timeout(120)
 class AnalysisApiTest {
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient HTTP = new TestHttpClient();
     private static final String LOG = AnalysisFixture.log(
             600,
             i -> i % 10 == 0
@@ -54,8 +52,7 @@ class AnalysisApiTest {
     /** The notices, as server-sent events. */
     private static Iterator<JsonNode> notices(LogServerFixture server, String query) throws Exception {
         URI address = URI.create(server.url("/api/v1/analyses/stream?" + query));
-        return HTTP.send(HttpRequest.newBuilder(address).build(), BodyHandlers.ofLines())
-                .body()
+        return HTTP.lines(TestRequest.to(address))
                 .filter(line -> line.startsWith("data: ") && line.contains("analysis_id"))
                 .map(line -> SnakeCaseJson.read(line.substring(6).getBytes(StandardCharsets.UTF_8), JsonNode.class))
                 .iterator();

@@ -7,12 +7,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -221,15 +218,13 @@ final class AssistantTest {
             call.send(AiStreamEventSamples.end(call.type(), false));
             call.send("");
         });
-        HttpRequest request = HttpRequest.newBuilder(
-                        URI.create(SERVER.url(shop.analyses().path("/chat"))))
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"message\":\"Why?\"}"))
-                .build();
+        TestRequest request = TestRequest.to(SERVER.url(shop.analyses().path("/chat")))
+                .asJson()
+                .post("{\"message\":\"Why?\"}");
 
-        try (HttpClient client = HttpClient.newHttpClient()) {
+        try (TestHttpClient client = new TestHttpClient()) {
             List<String> lines = new ArrayList<>();
-            client.send(request, BodyHandlers.ofLines()).body().forEach(line -> {
+            client.lines(request).forEach(line -> {
                 lines.add(line);
                 seen.countDown();
             });

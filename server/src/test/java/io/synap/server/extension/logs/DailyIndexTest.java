@@ -15,7 +15,7 @@ import io.synap.server.Eventually;
 import io.synap.server.data.stream.UncachedHistoryServer;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Records that arrive over many days give the same answers as when they arrive on one, and so are in one Lucene index. */
 class DailyIndexTest {
-    private static final long SEED = Long.getLong("synap.seed", 1);
+    private static final long SEED = TestSeed.get();
     private static final Instant START = Instant.parse("2030-01-01T12:00:00Z");
     private static final int DAYS = 12;
     private static final int LINES = 40;
@@ -202,11 +202,11 @@ class DailyIndexTest {
                     () -> server.store().rooms(project).records().history().sealedBytes() > 0);
             // Sealing stops, so that the next record stays in memory, and the snapshot waits for the files.
             server.send("PUT", shop.path(""), "{\"memory_bytes\":0}").ok();
-            TestServer.persistence(server.server()).snapshots().snapshotNow().join();
+            server.server().persistence().snapshots().snapshotNow().join();
             clock.now = START.plus(Duration.ofDays(1));
             shop.upload(recordTime(0) + " INFO late");
             shop.await(151);
-            UncachedHistoryServer.dropCache(TestServer.node(server.server()));
+            UncachedHistoryServer.dropCache(server.node());
             IOUtils.rm(folder.resolve("data/history"));
 
             assertThat(shop.ask("/export/jsonl", "from=0", "to=" + recordTime(1))

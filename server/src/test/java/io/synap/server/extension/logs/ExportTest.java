@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.Trim;
@@ -19,11 +18,11 @@ import io.synap.logs.store.LogRecord;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -342,23 +341,18 @@ class ExportTest {
 
     @Test
     void theCommandLineKeepsTheEarlierFileIfTheResponseBreaks() throws IOException {
-        HttpServer breaking =
-                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
-                    exchange.sendResponseHeaders(200, 0);
-                    exchange.getResponseBody().write("level\r\ninfo\r\n".getBytes(UTF_8));
-                    exchange.getResponseBody().flush();
-                    throw new IOException("closes the connection");
-                });
-        breaking.start();
-        try {
+        MockHttpServer breaking = new MockHttpServer(exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write("level\r\ninfo\r\n".getBytes(UTF_8));
+            exchange.getResponseBody().flush();
+            throw new IOException("closes the connection");
+        });
+        try (breaking) {
             Path file = Files.writeString(folder.resolve("a.csv"), "earlier");
-            CommandLineDriver typed =
-                    new CommandLineDriver(breaking.getAddress().getPort());
+            CommandLineDriver typed = new CommandLineDriver(breaking.port());
             assertThat(typed.printed("logs export shop " + file, "")).contains("CONNECTION_LOST", "exit ");
             assertThat(file).hasContent("earlier");
             assertThat(folder.toFile().list()).containsExactly("a.csv");
-        } finally {
-            breaking.stop(0);
         }
     }
 }

@@ -3,7 +3,6 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.jobs.JobService;
 import io.synap.logs.mining.worker.LogMiningWorker;
@@ -12,13 +11,10 @@ import io.synap.server.Eventually;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
-import io.synap.server.lifecycle.TestServer;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +25,7 @@ class FullMemoryTest {
     @Test
     void aJobOfTheServerWaitsForMemoryAndKeepsItsAttempts() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
-            JobService service = TestServer.logs(server.server()).runtime().get(JobService.class);
+            JobService service = server.extensions().runtime().get(JobService.class);
             service.stop();
             String type = "/api/v1/jobs/HEALTH_CHECK";
             String id = server.post(type + "/run", "").ok().path("id").asText();
@@ -57,7 +53,7 @@ class FullMemoryTest {
     @Test
     void backlogAndJobsDrainWhileKeysFillTheMemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
-            JobService jobs = TestServer.logs(server.server()).runtime().get(JobService.class);
+            JobService jobs = server.extensions().runtime().get(JobService.class);
             jobs.stop();
             String id = server.post("/api/v1/jobs/CLEANUP_LOGS/run", "")
                     .ok()
@@ -150,19 +146,17 @@ class FullMemoryTest {
     @Test
     void anAlertIsNotifiedWhileKeysFillTheMemory() throws IOException {
         CompletableFuture<String> notification = new CompletableFuture<>();
-        HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        receiver.createContext("/", exchange -> {
-            notification.complete(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+        MockHttpServer receiver = new MockHttpServer(exchange -> {
+            notification.complete(MockHttpServer.readBody(exchange));
             exchange.sendResponseHeaders(204, -1);
         });
-        receiver.start();
-        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.webhook_hosts=[127.0.0.1]")) {
+        try (receiver;
+                LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.webhook_hosts=[127.0.0.1]")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
                 POST /projects/p/alerts/channels {'id':'c','type':'webhook','url':'http://127.0.0.1:PORT'}
                 POST /projects/p/alerts/rules {'id':'r','type':'query','query':'vector(1)','threshold':2,'delay_ms':0,'channels':['c']}
-                """.replace(
-                            "PORT", Integer.toString(receiver.getAddress().getPort())));
+                """.replace("PORT", Integer.toString(receiver.port())));
             fill(server);
 
             sendAll(server, "200", "PUT /projects/p/alerts/rules/r {'threshold':0,'interval_ms':1000}");
@@ -183,8 +177,6 @@ class FullMemoryTest {
             assertThat(server.get("/api/v1/queues").text())
                     .contains("notifications:p:c")
                     .doesNotContain("notifications:p:d");
-        } finally {
-            receiver.stop(0);
         }
     }
 
@@ -248,7 +240,7 @@ class FullMemoryTest {
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();
             server.post(channels, "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"alerts\"}")
                     .ok();
-            ExtensionRuntime analysis = TestServer.logs(server.server()).runtime();
+            ExtensionRuntime analysis = server.extensions().runtime();
             analysis.stop();
             server.client().queues().blocking().forceDelete("{logs}:notifications:shop:ops");
             exceedReserve(server);

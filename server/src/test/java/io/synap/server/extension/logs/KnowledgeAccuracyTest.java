@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,7 +113,7 @@ class KnowledgeAccuracyTest {
     @Test
     @Tag("nightly")
     void entriesAreFoundAmongTenThousandOthers() {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
+        long seed = TestSeed.get();
         try (LogServerFixture server = LogServerFixture.start("logs.knowledge_entries_max=30000")) {
             KnowledgeBaseFixture base = KnowledgeBaseFixture.in(server);
             base.load(samples.entries);

@@ -19,7 +19,6 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
-import io.synap.server.lifecycle.TestServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -190,7 +189,7 @@ class LogHistoryTest {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();
         }
         try (LogServerFixture server = start()) {
-            FeatureLevel level = TestServer.node(server.server()).featureLevel();
+            FeatureLevel level = server.node().featureLevel();
             LogProjectRooms rooms = server.store().rooms("shop");
             RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + "shop");
             JsonNode renamed = server.send("PUT", SHOP, "{\"name\":\"Shop\"}").ok();

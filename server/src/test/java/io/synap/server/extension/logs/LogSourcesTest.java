@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.sun.net.httpserver.HttpServer;
 import io.synap.client.room.From;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.store.LogProjectRooms;
@@ -13,12 +12,12 @@ import io.synap.logs.store.LogSourceDefinition;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -296,8 +295,7 @@ class LogSourcesTest {
 
     @Test
     void aUrlIsPolledWithItsSecretsAndNoRedirectIsFollowed() throws IOException {
-        HttpServer site = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
-        site.createContext("/", exchange -> {
+        MockHttpServer site = new MockHttpServer(exchange -> {
             byte[] body = (exchange.getRequestHeaders().getFirst("Authorization") + " " + exchange.getRequestURI())
                     .getBytes(UTF_8);
             exchange.getResponseHeaders().add("Location", "/log");
@@ -306,9 +304,8 @@ class LogSourcesTest {
                 exchange.getResponseBody().write(body);
             }
         });
-        site.start();
-        try {
-            String address = "127.0.0.1:" + site.getAddress().getPort();
+        try (site) {
+            String address = "127.0.0.1:" + site.port();
             assertThat(create("'type':'http','url':'http://" + address
                                     + "/log?key=secret1','headers':{'Authorization':'secret2'}")
                             .text())
@@ -320,14 +317,11 @@ class LogSourcesTest {
             assertThat(create("'type':'http','url':'http://user@" + address + "/log'")
                             .code())
                     .isEqualTo("INVALID_ARGUMENT");
-            assertThat(create("'type':'http','url':'http://localhost:"
-                                    + site.getAddress().getPort() + "'")
+            assertThat(create("'type':'http','url':'http://localhost:" + site.port() + "'")
                             .code())
                     .isEqualTo("SOURCE_REFUSED");
             awaitReason("moved", "redirects are not followed");
             awaitBodies("secret2 /log?key=secret1");
-        } finally {
-            site.stop(0);
         }
     }
 

@@ -14,10 +14,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -36,8 +35,7 @@ import org.junit.jupiter.api.Timeout;
 /** The live tail of a project, as server-sent events and over WebSockets. */
 @Timeout(60)
 class LogTailTest {
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient HTTP = new TestHttpClient();
 
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
@@ -59,11 +57,8 @@ class LogTailTest {
 
     /** The data of each event. */
     private Iterator<JsonNode> events(String query, String lastEventId) throws Exception {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(server.url(path + "/logs/stream?" + query)))
-                .header("Last-Event-ID", lastEventId)
-                .build();
-        return HTTP.send(request, BodyHandlers.ofLines())
-                .body()
+        return HTTP.lines(TestRequest.to(server.url(path + "/logs/stream?" + query))
+                        .header("Last-Event-ID", lastEventId))
                 .filter(line -> line.startsWith("data: "))
                 .map(line -> json(line.substring(6)))
                 .iterator();

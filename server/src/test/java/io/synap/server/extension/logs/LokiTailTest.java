@@ -9,8 +9,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.Trim;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectRooms;
+import io.synap.server.testkit.TestHttpClient;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 class LokiTailTest {
     private static final Map<String, String> TILL = Map.of("app", "till");
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    private final TestHttpClient http = new TestHttpClient();
     private final LokiFixture project = new LokiFixture();
 
     private final class Client implements WebSocket.Listener {

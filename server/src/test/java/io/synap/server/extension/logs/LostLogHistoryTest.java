@@ -10,7 +10,6 @@ import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
-import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,7 +56,7 @@ class LostLogHistoryTest {
             fill(first, "uploaded");
             purgedFile = fill(first, "purged");
             // Without it, recovery would write the files again.
-            TestServer.persistence(first.server()).snapshots().snapshotNow().join();
+            first.server().persistence().snapshots().snapshotNow().join();
         }
         IOUtils.rm(folder.resolve("history"), folder.resolve("log-index"));
         server = start();

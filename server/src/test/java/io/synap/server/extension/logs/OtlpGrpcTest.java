@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -21,10 +22,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.net.URLDecoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -135,7 +133,8 @@ class OtlpGrpcTest {
 
     @Test
     void grpcClientAtTheHttpPortIsToldTheSetting() throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), TestServer.httpPort(SERVER.server()))) {
+        try (Socket socket =
+                new Socket(InetAddress.getLoopbackAddress(), SERVER.server().httpPort())) {
             socket.setSoTimeout(30_000);
             socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
             socket.shutdownOutput();
@@ -150,14 +149,12 @@ class OtlpGrpcTest {
     /** Java's client asks for an upgrade to HTTP/2. */
     @Test
     void httpClientAtTheGrpcPortIsToldTheSetting() throws IOException, InterruptedException {
-        try (var http = java.net.http.HttpClient.newHttpClient()) {
-            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + PORT + "/v1/logs"))
+        try (var http = TestHttpClient.offeringHttp2()) {
+            TestRequest request = TestRequest.to(PORT, "/v1/logs")
                     .header("content-type", "application/x-protobuf")
                     .timeout(Duration.ofSeconds(30))
-                    .POST(HttpRequest.BodyPublishers.ofByteArray(EXPORT))
-                    .build();
-            assertThat(http.send(request, HttpResponse.BodyHandlers.ofString()).body())
-                    .contains("http.port");
+                    .method("POST", EXPORT);
+            assertThat(http.send(request).body()).contains("http.port");
         }
     }
 

@@ -8,6 +8,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestSeed;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -32,9 +33,7 @@ class SearchTest {
 
     @Test
     void filtersFindWhatTheListFindsInTheOrderOfTime() {
-        long seed = System.nanoTime();
-        System.out.println("seed " + seed);
-        Random random = new Random(seed);
+        Random random = new Random(TestSeed.get());
         int[] number = {0};
         for (int file = 1; file <= 2; file++) {
             project.upload(Stream.generate(() -> String.format(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.TestSeed;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -154,9 +155,7 @@ class SearchTextTest {
 
     @Test
     void randomTextsAreAnsweredOrRefused() {
-        long seed = System.nanoTime();
-        System.out.println("seed " + seed);
-        Random random = new Random(seed);
+        Random random = new Random(TestSeed.get());
         String[] pieces =
                 "( ) \" \\ * - : > OR NOT level: message: attributes.a: 10 from 连 \uD83D\uDE00 . >=".split(" ", -1);
         for (int i = 0; i < 100; i++) {

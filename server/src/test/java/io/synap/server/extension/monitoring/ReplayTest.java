@@ -17,7 +17,6 @@ import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,7 +122,8 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        HttpCaptureStore snapshots = TestServer.logs(lab.server.server())
+        HttpCaptureStore snapshots = lab.server
+                .extensions()
                 .runtime()
                 .get(ApiMonitoringService.class)
                 .snapshots();

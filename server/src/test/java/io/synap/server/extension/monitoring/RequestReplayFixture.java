@@ -4,12 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.control.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +30,7 @@ final class RequestReplayFixture implements AutoCloseable {
     final Path keyFile;
     volatile Script script = (_, exchange) -> answer(exchange, 200, "{}");
 
-    private final HttpServer service;
+    private final MockHttpServer service;
 
     /** @param headers with names in lower case */
     record Call(String method, String uri, Map<String, String> headers, String body) {}
@@ -42,20 +40,19 @@ final class RequestReplayFixture implements AutoCloseable {
     }
 
     RequestReplayFixture(Path folder, String... sets) throws IOException {
-        service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
+        service = new MockHttpServer(exchange -> {
             try (exchange) {
                 Map<String, String> headers = new HashMap<>();
                 exchange.getRequestHeaders()
                         .forEach((name, all) -> headers.put(name.toLowerCase(Locale.ROOT), String.join(",", all)));
-                String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+                String body = MockHttpServer.readBody(exchange);
                 Call call = new Call(
                         exchange.getRequestMethod(), exchange.getRequestURI().toString(), headers, body);
                 calls.add(call);
                 script.run(call, exchange);
             }
         });
-        service.start();
-        String host = "127.0.0.1:" + service.getAddress().getPort();
+        String host = "127.0.0.1:" + service.port();
         target = "http://" + host;
         List<String> all = new ArrayList<>(List.of(sets));
         keyFile = Files.writeString(folder.resolve("key"), KEY);
@@ -92,6 +89,6 @@ final class RequestReplayFixture implements AutoCloseable {
     @Override
     public void close() {
         server.close();
-        service.stop(0);
+        service.close();
     }
 }

@@ -25,10 +25,8 @@ import io.synap.monitoring.window.RollupCounters;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.alerting.AlertFixture;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -50,8 +48,7 @@ import org.junit.jupiter.api.Timeout;
 /** Records of requests become windows of three levels, which the routes list and add up. */
 @Timeout(60)
 class RequestWindowsTest {
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient HTTP = new TestHttpClient();
 
     private final ApiTrafficFixture traffic = new ApiTrafficFixture();
     private final String id = traffic.project.id;
@@ -362,8 +359,6 @@ class RequestWindowsTest {
     }
 
     private static Stream<String> open(LogServerFixture server, String path) throws Exception {
-        HttpRequest request =
-                HttpRequest.newBuilder(URI.create(server.url(path))).build();
-        return HTTP.send(request, BodyHandlers.ofLines()).body();
+        return HTTP.lines(TestRequest.to(server.url(path)));
     }
 }

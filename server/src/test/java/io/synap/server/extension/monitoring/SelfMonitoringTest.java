@@ -8,7 +8,6 @@ import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -103,8 +102,7 @@ class SelfMonitoringTest {
     @Tag("ci")
     void requestsAreDroppedAndCountedWhileTheyCannotBeStored() {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health]")) {
-            AccessRecordSink edge =
-                    Objects.requireNonNull(TestServer.logs(server.server()).newAccessRecordSink());
+            AccessRecordSink edge = Objects.requireNonNull(server.extensions().newAccessRecordSink());
             RequestIngestCounters counters = server.component(RequestIngestCounters.class);
             server.store().metadata().exclusively(() -> {
                 for (int i = 0; i < 200; i++) {

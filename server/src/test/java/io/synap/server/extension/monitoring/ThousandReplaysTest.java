@@ -3,6 +3,7 @@ package io.synap.server.extension.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,7 +39,7 @@ class ThousandReplaysTest {
 
     @Test
     void exactlyThePlantedDifferencesAreFound(@TempDir Path folder) throws IOException {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
+        long seed = TestSeed.get();
         LOG.warn("seed " + seed);
         Random random = new Random(seed);
         List<Change> planted = Stream.generate(

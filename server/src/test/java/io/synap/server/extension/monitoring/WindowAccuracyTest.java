@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.http.HttpRequestRecord;
+import io.synap.server.testkit.TestSeed;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(300)
 class WindowAccuracyTest {
     private static final Logger LOG = LoggerFactory.getLogger(WindowAccuracyTest.class);
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    private static final long SEED = TestSeed.get();
 
     private final Random random = new Random(SEED);
     private final ApiTrafficFixture traffic = new ApiTrafficFixture();

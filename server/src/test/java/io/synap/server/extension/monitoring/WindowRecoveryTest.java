@@ -6,11 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.process.ServerProcess;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -54,7 +52,7 @@ class WindowRecoveryTest {
     /** Offsets skip after such a crash. */
     @Test
     void eachRecordCountsOnceAfterAKill() {
-        try (HttpClient http = HttpClient.newHttpClient()) {
+        try (TestHttpClient http = new TestHttpClient()) {
             for (int life = 0; life < 2; life++) {
                 try (ServerProcess server = ServerProcess.start(folder)) {
                     if (life == 0) {
@@ -69,11 +67,9 @@ class WindowRecoveryTest {
         }
     }
 
-    private static JsonNode send(HttpClient http, ServerProcess server, String path, String body) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.httpPort() + path))
-                .version(HttpClient.Version.HTTP_1_1)
-                .method(body.isEmpty() ? "GET" : "POST", BodyPublishers.ofString(body))
-                .build();
+    private static JsonNode send(TestHttpClient http, ServerProcess server, String path, String body) {
+        TestRequest request = TestRequest.to(server.httpPort(), path).method(body.isEmpty() ? "GET" : "POST", body);
+
         HttpResponse<byte[]> answer =
                 http.sendAsync(request, BodyHandlers.ofByteArray()).join();
         return new LogServerFixture.Answer(answer.statusCode(), answer.headers(), answer.body()).ok();

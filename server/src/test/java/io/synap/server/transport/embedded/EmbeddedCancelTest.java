@@ -13,8 +13,7 @@ import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.client.wire.WireValue;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddedCancelTest {
     @Test
     void cancelledWaitTakesNothing(@TempDir Path folder) throws Exception {
-        SynapServer server = TestServer.start(SynapConfig.load(
+        TestServer server = TestServer.start(SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder, "http.enabled=false", "resp.enabled=false")));
         Transport transport = server.transport();
         try (SynapClient client = SynapClient.over(transport, new ClientOptions())) {
@@ -42,7 +41,7 @@ class EmbeddedCancelTest {
             transport.cancel(served);
             assertThat(Caller.await(served).get("value").text()).isEqualTo("item");
         } finally {
-            assertThat(server.close()).isTrue();
+            assertThat(server.stop()).isTrue();
         }
     }
 

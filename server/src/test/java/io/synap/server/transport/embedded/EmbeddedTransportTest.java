@@ -27,8 +27,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -56,7 +55,7 @@ class EmbeddedTransportTest {
     @TempDir
     Path folder;
 
-    private SynapServer server(String... more) throws IOException {
+    private TestServer server(String... more) throws IOException {
         List<String> sets = new ArrayList<>(List.of(
                 "persistence.dir=" + folder.resolve("data"),
                 "http.enabled=false",
@@ -66,7 +65,7 @@ class EmbeddedTransportTest {
         return TestServer.start(SynapConfig.load(null, Map.of(), sets));
     }
 
-    private static SynapClient client(SynapServer server) {
+    private static SynapClient client(TestServer server) {
         return SynapClient.over(server.transport(), new ClientOptions());
     }
 
@@ -81,7 +80,7 @@ class EmbeddedTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"os", "everysec", "always"})
     void whatOneThreadHasWrittenAllOthersRead(String fsync) throws Exception {
-        SynapServer server = server("persistence.fsync=" + fsync);
+        TestServer server = server("persistence.fsync=" + fsync);
         try (SynapClient client = client(server)) {
             int threads = 8;
             int keys = 200;
@@ -104,13 +103,13 @@ class EmbeddedTransportTest {
                             .integer())
                     .isEqualTo((long) threads * keys);
         } finally {
-            assertThat(server.close()).isTrue();
+            assertThat(server.stop()).isTrue();
         }
     }
 
     @Test
     void aMessageHasTheTraceContextOfItsPublisher() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         OpenTelemetrySdk telemetry = OpenTelemetrySdk.builder()
                 .setTracerProvider(SdkTracerProvider.builder()
                         .addSpanProcessor(SimpleSpanProcessor.create(InMemorySpanExporter.create()))
@@ -123,13 +122,13 @@ class EmbeddedTransportTest {
             queues.publish("mail", "hello");
             assertThat(queues.receive("mail").orElseThrow().headers()).containsOnlyKeys("traceparent");
         } finally {
-            assertThat(server.close()).isTrue();
+            assertThat(server.stop()).isTrue();
         }
     }
 
     @Test
     void callsOfOneThreadAreExecutedInTheirOrderThoughNoneIsAwaited() throws Exception {
-        SynapServer server = server("persistence.fsync=always");
+        TestServer server = server("persistence.fsync=always");
         try (SynapClient client = client(server)) {
             int threads = 16;
             int count = 300;
@@ -166,7 +165,7 @@ class EmbeddedTransportTest {
 
     @Test
     void callsThatFollowCallsForEverFillNoStack() throws Exception {
-        SynapServer server = server("persistence.enabled=false");
+        TestServer server = server("persistence.enabled=false");
         try (SynapClient client = client(server)) {
             CompletableFuture<Integer> done = new CompletableFuture<>();
             again(client, 20_000, done);
@@ -186,7 +185,7 @@ class EmbeddedTransportTest {
 
     @Test
     void errorsOfTheServerCarryCodeAndHint() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = client(server)) {
             Caller.await(client.kv().set("text", "no number"));
             assertThatThrownBy(() -> command(client, "kv.incr", with("key", "text")))
@@ -207,7 +206,7 @@ class EmbeddedTransportTest {
 
     @Test
     void largeValuesComeWhole() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = client(server)) {
             byte[] large = new byte[3_000_000];
             Arrays.fill(large, (byte) 0xfe);
@@ -224,7 +223,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aPollIsAnsweredByWhatAnotherThreadPublishes() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
             CompletableFuture<Value> received = client.command(
@@ -243,7 +242,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aPollThatGetsNothingEndsInItsTime() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
             TimingRetries.untilOnePasses(_ -> {
@@ -261,7 +260,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aCallFailsAtItsDeadline() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));
             assertThatThrownBy(() -> command(
@@ -277,7 +276,7 @@ class EmbeddedTransportTest {
 
     @Test
     void closingTheClientEndsWhatIsUnderWay() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try {
             SynapClient client = client(server);
             command(client, "queue.create", with("queue", "jobs"));
@@ -305,13 +304,13 @@ class EmbeddedTransportTest {
     void closingTheServerEndsItsClients() throws Exception {
         // The shared servers of other tests have such threads too.
         var before = Thread.getAllStackTraces().keySet();
-        SynapServer server = server();
+        TestServer server = server();
         SynapClient client = client(server);
         command(client, "queue.create", with("queue", "jobs"));
         CompletableFuture<Value> waiting = client.command(
                         "queue.receive", with("queue", "jobs").integer("wait_ms", 120_000))
                 .toCompletableFuture();
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         assertThat(failure(waiting)).isInstanceOf(UnavailableException.class);
         assertThat(failure(client.kv().get("key").toCompletableFuture()).is(ErrorCode.SHUTTING_DOWN))
                 .isTrue();
@@ -323,7 +322,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aServerThatStopsUnderLoadAnswersEveryCall() throws Exception {
-        SynapServer server = server("persistence.fsync=always");
+        TestServer server = server("persistence.fsync=always");
         SynapClient client = client(server);
         List<CompletableFuture<Void>> calls = new CopyOnWriteArrayList<>();
         CountDownLatch pending = new CountDownLatch(4);
@@ -339,18 +338,19 @@ class EmbeddedTransportTest {
                     if (i == 100) {
                         pending.countDown();
                     }
-                } while (!(last.isCompletedExceptionally() && server.failed() == client.isConnected()) && i < 20_000);
+                } while (!(last.isCompletedExceptionally() && server.instance().failed() == client.isConnected())
+                        && i < 20_000);
             }));
         }
         pending.await();
-        assertThat(server.close()).isTrue();
+        assertThat(server.stop()).isTrue();
         for (Thread each : threads) {
             each.join();
         }
         Eventually.until(() -> calls.stream().allMatch(CompletableFuture::isDone));
         long acknowledged =
                 calls.stream().filter(call -> !call.isCompletedExceptionally()).count();
-        SynapServer again = server();
+        TestServer again = server();
         try (SynapClient reader = client(again)) {
             assertThat(command(reader, "kv.dbsize", Arguments.none())
                             .get("size")
@@ -364,7 +364,7 @@ class EmbeddedTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "always"})
     void aSubscriptionGetsNoMoreThanItsCredit(String fsync) throws Exception {
-        SynapServer server = server("persistence.fsync=" + fsync);
+        TestServer server = server("persistence.fsync=" + fsync);
         try (Transport transport = server.transport();
                 SynapClient client = client(server)) {
             command(client, "stream.create", with("room", "news"));
@@ -402,7 +402,7 @@ class EmbeddedTransportTest {
 
     @Test
     void subscribersOfChannelsHearEachOtherWhateverTheirLane() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         List<Transport> transports = new ArrayList<>();
         try (SynapClient client = client(server)) {
             List<Listener> listeners = new ArrayList<>();
@@ -451,7 +451,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aSubscriptionThatIsRefusedEndsWithTheReason() throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (Transport transport = server.transport()) {
             Listener listener = new Listener();
             Feed feed = transport.open(

@@ -15,8 +15,7 @@ import io.synap.client.wire.WireEvent;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,18 +42,18 @@ class TransportParityTest {
         NETWORK,
         EMBEDDED;
 
-        SynapClient client(SynapServer server) {
+        SynapClient client(TestServer server) {
             if (this == EMBEDDED) {
                 return SynapClient.over(server.transport(), new ClientOptions());
             }
-            return SynapClient.connect(TestServer.httpAddress(server));
+            return SynapClient.connect(server.httpAddress());
         }
     }
 
     @TempDir
     Path folder;
 
-    private SynapServer server() throws IOException {
+    private TestServer server() throws IOException {
         return TestServer.start(SynapConfig.load(
                 null,
                 Map.of(),
@@ -68,7 +67,7 @@ class TransportParityTest {
     @ParameterizedTest
     @EnumSource
     void keys(Way way) throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingKv<String> kv = client.kv().blocking();
             kv.set("one", "1");
@@ -94,7 +93,7 @@ class TransportParityTest {
     @ParameterizedTest
     @EnumSource
     void changesOfKeysAreTold(Way way) throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = way.client(server)) {
             Collected<WireEvent> changes = new Collected<>(3);
             client.events("kv.watch", Arguments.none().texts("keys", List.of("user:*")))
@@ -119,7 +118,7 @@ class TransportParityTest {
     @ParameterizedTest
     @EnumSource
     void queuesAndTheirWorkers(Way way) throws Exception {
-        SynapServer server = server();
+        TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingQueues<String> queues = client.queues().blocking();
             assertThat(queues.create("jobs")).isTrue();

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.MockHttpServer;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,37 +60,32 @@ final class BrowserTest {
 
     private final Queue<String> told = new ConcurrentLinkedQueue<>();
     private HttpServerFixture server;
-    private HttpServer pages;
+    private MockHttpServer pages;
 
     @BeforeEach
     void start() throws IOException {
         server = new HttpServerFixture();
-        pages = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        pages.createContext("/told", exchange -> {
-            told.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+        pages = new MockHttpServer("/told", exchange -> {
+            told.add(MockHttpServer.readBody(exchange));
             answer(exchange, "");
         });
-        pages.start();
     }
 
     @AfterEach
     void stop() {
-        pages.stop(0);
+        pages.close();
         server.close();
     }
 
     private static void answer(HttpExchange exchange, String html) throws IOException {
-        byte[] body = html.getBytes(StandardCharsets.UTF_8);
         exchange.getResponseHeaders().set("content-type", "text/html; charset=utf-8");
-        exchange.sendResponseHeaders(200, body.length == 0 ? -1 : body.length);
-        exchange.getResponseBody().write(body);
-        exchange.close();
+        MockHttpServer.respond(exchange, 200, html);
     }
 
     /** Shows a page, in which the server's port is that of the test. */
     private void page(String path, String html) {
         String here = html.replace("localhost:15500", "localhost:" + server.port());
-        pages.createContext(path, exchange -> answer(exchange, here));
+        pages.addHandler(path, exchange -> answer(exchange, here));
     }
 
     private static Process browser(Path profile, String url) throws IOException {
@@ -149,8 +142,7 @@ final class BrowserTest {
                 "/page",
                 "<script>console.log = text => fetch('/told', {method: 'POST', body: JSON.stringify(text)})</script>"
                         + examples);
-        Process browser =
-                browser(profile, "http://localhost:" + pages.getAddress().getPort() + "/page");
+        Process browser = browser(profile, "http://localhost:" + pages.port() + "/page");
         try {
             Eventually.until(() -> server.ask("GET /clients", "").contains("'events':'/api/v1/pubsub/live'"));
             server.pubSub.publish(server.pubSub.message(
@@ -173,8 +165,7 @@ final class BrowserTest {
         server.send("POST /queue/mail", "{}");
         server.send("POST /queue/mail/publish", "{\"payload\":\"m\"}");
         page("/foreign", FOREIGN);
-        Process browser =
-                browser(profile, "http://foreign.test:" + pages.getAddress().getPort() + "/foreign");
+        Process browser = browser(profile, "http://foreign.test:" + pages.port() + "/foreign");
         try {
             Eventually.until(() -> !told.isEmpty());
             assertThat(told).containsExactly("refused refused refused refused refused sent");

@@ -3,8 +3,8 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestSeed;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ class CommittedRepliesTest {
 
     private void check(String what, String shown) {
         assertThat(server.majority().knowsAll())
-                .as("seed %d: %s, and then %s", DelayedQuorum.SEED, what, shown)
+                .as("seed %d: %s, and then %s", TestSeed.get(), what, shown)
                 .isTrue();
     }
 

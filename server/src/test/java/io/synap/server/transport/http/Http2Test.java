@@ -12,17 +12,16 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.tls.CertificateReloader;
 import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
-import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -64,7 +63,7 @@ class Http2Test {
     private static TestCertificateAuthority authority;
     private static CertificateReloader certificates;
 
-    private HttpClient http;
+    private TestHttpClient http;
     private int port;
 
     @BeforeAll
@@ -92,10 +91,7 @@ class Http2Test {
     @BeforeEach
     void connect() throws IOException {
         port = server.port();
-        http = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_2)
-                .sslContext(trusting.context())
-                .build();
+        http = TestHttpClient.offeringHttp2(trusting.context());
         // The first request opens the connection that the others use.
         assertThat(ask("GET", "/health", key, "").version()).isEqualTo(HttpClient.Version.HTTP_2);
         assertThat(ask("PUT", "/api/v1/queues/jobs", key, "{}").statusCode()).isIn(200, 201);
@@ -106,15 +102,15 @@ class Http2Test {
         http.shutdownNow();
     }
 
-    private HttpRequest.Builder request(String method, String path, String credentials, String json) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://localhost:" + port + path))
-                .method(method, json.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(json))
-                .header("content-type", "application/json");
-        return credentials.isEmpty() ? request : request.header("authorization", credentials);
+    private TestRequest request(String method, String path, String credentials, String json) {
+        return TestRequest.to("https://localhost:" + port + path)
+                .method(method, json)
+                .asJson()
+                .authorization(credentials);
     }
 
-    private CompletableFuture<HttpResponse<String>> begin(HttpRequest.Builder request) {
-        return http.sendAsync(request.build(), BodyHandlers.ofString());
+    private CompletableFuture<HttpResponse<String>> begin(TestRequest request) {
+        return http.sendAsync(request);
     }
 
     private HttpResponse<String> ask(String method, String path, String credentials, String json) {
@@ -169,7 +165,7 @@ class Http2Test {
             hasty.awaitWaiters(1);
 
             CompletableFuture<HttpResponse<String>> slow =
-                    begin(request("PUT", "/api/v1/kv/a", "", "").PUT(BodyPublishers.fromPublisher(body, 20)));
+                    begin(request("PUT", "/api/v1/kv/a", "", "").method("PUT", BodyPublishers.fromPublisher(body, 20)));
             body.submit(ByteBuffer.wrap(new byte[10]));
             assertThat(slow.join().body()).contains("REQUEST_TIMEOUT");
 

@@ -44,6 +44,8 @@ import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.ExtensionWiring;
 import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.mcp.McpLogTools;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.synap.server.transport.http.openapi.OpenApiRoutes;
@@ -64,10 +66,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
@@ -112,8 +110,7 @@ final class HttpServerFixture implements AutoCloseable {
     private final ExtensionWiring logs;
     private final HttpApiServer edge;
     private boolean stopped;
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final TestHttpClient client = new TestHttpClient();
 
     HttpServerFixture() {
         this(LIMITS);
@@ -375,20 +372,17 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     /** A request as "METHOD /path", headers as name and value in turn. */
-    HttpRequest.Builder request(String line, byte[] body, String... headers) {
+    TestRequest request(String line, byte[] body, String... headers) {
         int space = line.indexOf(' ');
-        HttpRequest.Builder builder = HttpRequest.newBuilder(
-                        URI.create("http://127.0.0.1:" + port() + line.substring(space + 1)))
+        return TestRequest.to(port(), line.substring(space + 1))
                 .timeout(Duration.ofSeconds(20))
-                .method(
-                        line.substring(0, space),
-                        body.length == 0 ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body));
-        return headers.length == 0 ? builder : builder.headers(headers);
+                .method(line.substring(0, space), body)
+                .headers(headers);
     }
 
     HttpResponse<byte[]> send(String line, byte[] body, String... headers) {
         try {
-            return client.send(request(line, body, headers).build(), BodyHandlers.ofByteArray());
+            return client.send(request(line, body, headers), BodyHandlers.ofByteArray());
         } catch (IOException failed) {
             throw new IllegalStateException(line, failed);
         } catch (InterruptedException interrupted) {
@@ -404,8 +398,7 @@ final class HttpServerFixture implements AutoCloseable {
     /** As {@link #send}, of JSON, without waiting for the answer. */
     <T> CompletableFuture<HttpResponse<T>> sendAsync(String line, String json, HttpResponse.BodyHandler<T> handler) {
         byte[] body = json.getBytes(StandardCharsets.UTF_8);
-        return client.sendAsync(
-                request(line, body, "content-type", "application/json").build(), handler);
+        return client.sendAsync(request(line, body, "content-type", "application/json"), handler);
     }
 
     /** Asks until so many requests wait for queues or rooms. */

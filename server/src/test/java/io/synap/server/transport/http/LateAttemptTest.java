@@ -13,8 +13,7 @@ import io.synap.protocol.v1.Answer;
 import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.ServerMessage;
 import io.synap.server.core.value.BoundedJsonParser;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +67,7 @@ final class LateAttemptTest {
         """;
 
     private Path folder;
-    private SynapServer server;
+    private TestServer server;
     private RawWebSocketClient client;
     private int lastId;
 
@@ -76,7 +75,7 @@ final class LateAttemptTest {
     void start(@TempDir Path data) throws IOException {
         folder = data;
         server = TestServer.start("persistence.dir=" + data, "resp.enabled=false", "server.event_loops=4");
-        client = RawWebSocketClient.open(TestServer.httpPort(server), "/ws");
+        client = RawWebSocketClient.open(server.httpPort(), "/ws");
     }
 
     @AfterAll
@@ -163,7 +162,7 @@ final class LateAttemptTest {
         start(folder);
         assertHarmless(originals);
 
-        var _ = TestServer.persistence(server).snapshots().snapshotNow().join();
+        var _ = server.persistence().snapshots().snapshotNow().join();
         stop();
         start(folder);
         assertHarmless(originals);
@@ -173,7 +172,7 @@ final class LateAttemptTest {
     void anOriginalThatStillWaitsTakesNothingAndDelaysNoOtherWaiter() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['waited'],'wait_ms':60000}";
-        try (RawWebSocketClient former = RawWebSocketClient.open(TestServer.httpPort(server), "/ws")) {
+        try (RawWebSocketClient former = RawWebSocketClient.open(server.httpPort(), "/ws")) {
             send(former, request + "'attempt':1,", pop);
             send(former, "", pop);
             send(former, "", "kv.exists {'key':'waited'}");
@@ -231,7 +230,7 @@ final class LateAttemptTest {
 
     @Test
     void firstAttemptsOfPollsAreNotRemembered() throws IOException {
-        var sessions = TestServer.node(server)
+        var sessions = server.node()
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
                 .sessions();
@@ -285,7 +284,7 @@ final class LateAttemptTest {
     }
 
     private RawWebSocketClient openProtobuf() throws IOException {
-        return RawWebSocketClient.open(TestServer.httpPort(server), "/ws", "Sec-WebSocket-Protocol: synap.v1.proto");
+        return RawWebSocketClient.open(server.httpPort(), "/ws", "Sec-WebSocket-Protocol: synap.v1.proto");
     }
 
     private static List<Answer> answers(RawWebSocketClient from) throws IOException {

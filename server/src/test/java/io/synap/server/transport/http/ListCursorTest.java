@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.synap.client.room.BlockingSharedGroup;
 import io.synap.client.room.GroupDelivery;
 import io.synap.client.room.NewEvent;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import io.synap.server.transport.mcp.McpClient;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -10,7 +10,6 @@ import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.StubLogCommand;
-import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -57,7 +56,7 @@ final class WaitingCommandMemoryTest {
                     assertThat(client.ask("kv.set", "{'key':'k','value':'v'}")).contains("'success':true");
                     Eventually.until(began::isDone);
                 }
-                disconnectAll(TestServer.node(server.server()));
+                disconnectAll(server.node());
                 assertThat(isCounted()).isTrue();
             } finally {
                 ends.complete(true);

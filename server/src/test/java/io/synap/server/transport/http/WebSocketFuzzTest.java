@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.testkit.TestSeed;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import java.io.IOException;
 import java.util.Random;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Nonsense on a WebSocket ends in a close frame or an answer, and the server lives on. */
 final class WebSocketFuzzTest {
-    private static final long SEED = Long.getLong("synap.seed", 20_261_121);
+    private static final long SEED = TestSeed.get();
     private static final int ROUNDS = 600;
     private static final String[] PIECES = {
         "{",

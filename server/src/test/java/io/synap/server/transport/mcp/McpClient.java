@@ -7,10 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.server.extension.LogServerFixture.Answer;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,8 +21,7 @@ import java.util.stream.Stream;
 public final class McpClient {
     public static final int ID = 7;
 
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private static final TestHttpClient HTTP = new TestHttpClient();
     private static final Map<String, Integer> BUDGETS = Map.of("minimal", 800, "standard", 4000, "full", 10_000);
 
     private final String url;
@@ -45,11 +42,8 @@ public final class McpClient {
         String[] all = Stream.of(List.of("content-type", "application/json"), headers, List.of(further))
                 .flatMap(List::stream)
                 .toArray(String[]::new);
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url))
-                .timeout(Duration.ofMinutes(2))
-                .headers(all)
-                .POST(BodyPublishers.ofString(body))
-                .build();
+        TestRequest request =
+                TestRequest.to(url).timeout(Duration.ofMinutes(2)).headers(all).post(body);
         return HTTP.sendAsync(request, BodyHandlers.ofByteArray())
                 .thenApply(response -> new Answer(response.statusCode(), response.headers(), response.body()));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.ConnectionBufferBudget;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -14,7 +15,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 
 /** With tiny buffers, clients that read receive what their commands have removed. */
 @Timeout(120)
@@ -45,12 +45,11 @@ class BackpressureTest {
 
     @Test
     void everyItemIsDelivered() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 4 * BUFFERS_BYTES));
                 ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
             List<Callable<Integer>> clients = IntStream.range(0, CLIENTS)
-                    .<Callable<Integer>>mapToObj(id -> () -> storeAndTake(server, id, new Random(seed * CLIENTS + id)))
+                    .<Callable<Integer>>mapToObj(id ->
+                            () -> storeAndTake(server, id, new Random(TestSeed.get() * CLIENTS + id)))
                     .toList();
             // Whatever the kernel buffers, memory is short all the time.
             server.server().buffers().changed(4 * BUFFERS_BYTES);

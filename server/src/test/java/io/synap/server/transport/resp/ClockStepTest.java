@@ -7,7 +7,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.core.time.NodeClock;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;

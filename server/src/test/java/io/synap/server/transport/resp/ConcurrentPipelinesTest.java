@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -143,9 +144,7 @@ class ConcurrentPipelinesTest {
 
     @Test
     void everyClientGetsItsRepliesInOrderAndLeavesNothingBehind() throws Exception {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println("ConcurrentPipelinesTest: -Dsynap.seed=" + seed);
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
         try (RespTestServer server = RespTestServer.onOneLoop();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<Void>> clients = new ArrayList<>();

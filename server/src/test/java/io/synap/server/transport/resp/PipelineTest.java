@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,9 +22,7 @@ class PipelineTest {
 
     @Test
     void randomPipelinesAnswerAsAMapWould() throws IOException {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println("PipelineTest: -Dsynap.seed=" + seed);
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
         Map<String, String> model = new HashMap<>();
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -44,9 +43,7 @@ class PipelineTest {
     /** The collections are large enough for the prefetch of their members. */
     @Test
     void pipelinesOnLargeCollectionsAnswerAsASetWould() throws IOException {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        System.out.println("PipelineTest: -Dsynap.seed=" + seed);
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
         Set<String> model = new HashSet<>();
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {

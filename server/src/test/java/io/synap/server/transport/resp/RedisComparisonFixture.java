@@ -3,6 +3,7 @@ package io.synap.server.transport.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class RedisComparisonFixture implements AutoCloseable {
 
     /** It is fixed, because a rare case of a peer must not fail a build that has nothing to do with it. */
-    private static final long SEED = Long.getLong("synap.seed", 1);
+    private static final long SEED = TestSeed.get();
 
     /** The scripts set times to live that are multiples of this. */
     private static final int TTL_STEP_SECONDS = 100;

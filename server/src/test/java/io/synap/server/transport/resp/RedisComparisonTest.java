@@ -3,6 +3,7 @@ package io.synap.server.transport.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("ci")
 public class RedisComparisonTest {
-    private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
+    private static final long SEED = TestSeed.get();
     private static final int RANDOM_COMMANDS = 8_000;
 
     private static @Nullable RedisProcess redis;

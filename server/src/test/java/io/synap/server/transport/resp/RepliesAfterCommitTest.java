@@ -2,8 +2,8 @@ package io.synap.server.transport.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
+import io.synap.server.testkit.TestSeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ class RepliesAfterCommitTest {
     @ValueSource(strings = {"comparison", "comparison-streams", "comparison-notifications", "random"})
     void everyReplyWaitsForTheMajority(String script) throws IOException {
         List<List<String>> commands = script.equals("random")
-                ? RedisComparisonTest.randomSession(new SplittableRandom(DelayedQuorum.SEED))
+                ? RedisComparisonTest.randomSession(new SplittableRandom(TestSeed.get()))
                         .subList(0, RANDOM_COMMANDS)
                 : RedisComparisonTest.script("/resp/" + script + ".txt");
         try (RespTestServer server = RespTestServer.ofMajority();
@@ -56,7 +56,7 @@ class RepliesAfterCommitTest {
             for (List<String> command : commands) {
                 String reply = client.call(command.toArray(String[]::new));
                 assertThat(server.majority().knowsAll())
-                        .as("seed %d, %s was answered with %s", DelayedQuorum.SEED, command, reply)
+                        .as("seed %d, %s was answered with %s", TestSeed.get(), command, reply)
                         .isTrue();
             }
         }

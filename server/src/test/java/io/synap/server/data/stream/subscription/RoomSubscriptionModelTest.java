@@ -4,21 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
+import io.synap.server.testkit.TestSeed;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.RepeatedTest;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Random subscribers of a room that is trimmed: each sees every event exactly once, or is told of a gap that names exactly
  * what it has missed.
  */
 final class RoomSubscriptionModelTest {
-    private static final Logger LOG = LoggerFactory.getLogger(RoomSubscriptionModelTest.class);
     private static final int STEPS = 1_500;
 
     /** One stay of a client, from where it began. */
@@ -30,9 +28,7 @@ final class RoomSubscriptionModelTest {
 
     @RepeatedTest(4)
     void nothingIsMissedInSilence() {
-        long seed = Long.getLong("synap.seed", System.nanoTime());
-        LOG.info("-Dsynap.seed={}", seed);
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(TestSeed.get());
         try (RoomSubscriptionFixture lab = new RoomSubscriptionFixture()) {
             lab.create("r", random.nextBoolean() ? 0 : 150, false);
             for (int step = 0; step < STEPS; step++) {

@@ -3,25 +3,21 @@ package io.synap.server.transport.http.openapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.net.httpserver.HttpServer;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
 import io.synap.server.extension.logs.FakeAiProvider;
-import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.testkit.MockHttpServer;
+import io.synap.server.testkit.RespClient;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import io.synap.server.transport.http.openapi.OpenApiExampleClient.Response;
 import io.synap.server.transport.http.openapi.OpenApiRequestMutator.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,8 +83,8 @@ final class OpenApiContractTest {
     private final Map<String, List<OpenApiExample>> files = new LinkedHashMap<>();
 
     private Path folder;
-    private SynapServer server;
-    private HttpServer staging;
+    private TestServer server;
+    private MockHttpServer staging;
     private String main;
     private OpenApiValidator document;
     private OpenApiValidator canonical;
@@ -100,14 +96,8 @@ final class OpenApiContractTest {
         folder = temporary;
         Files.writeString(folder.resolve("key"), KEY);
         Path config = Files.writeString(folder.resolve("config.yml"), "resp: {slowlog_slower_than_micros: 0}");
-        staging = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
-            try (exchange) {
-                exchange.sendResponseHeaders(200, 14);
-                exchange.getResponseBody().write("{\"total\":\"12\"}".getBytes(StandardCharsets.UTF_8));
-            }
-        });
-        staging.start();
-        String target = "127.0.0.1:" + staging.getAddress().getPort();
+        staging = MockHttpServer.responding(200, "{\"total\":\"12\"}");
+        String target = "127.0.0.1:" + staging.port();
         client.replace("staging.example.com", target);
         List<String> settings = settings(
                 "replay.allowed_hosts=['" + target + "']",
@@ -117,8 +107,8 @@ final class OpenApiContractTest {
                 "persistence.dir=" + folder.resolve("data"),
                 "logs.ai.providers={local: {type: compatible, model: llama3.2, url: '"
                         + FakeAiProvider.url("compatible") + "'}}");
-        server = SynapServer.start(new ConfigSource(config, Map.of(), settings).load());
-        main = TestServer.httpAddress(server);
+        server = TestServer.of(SynapServer.start(new ConfigSource(config, Map.of(), settings).load()));
+        main = server.httpAddress();
         document = new OpenApiValidator(get(main, "/openapi.json"));
         canonical = new OpenApiValidator(get(main, "/openapi/canonical.json"), true);
         lists = new CanonicalListProbe(canonical, wrong);
@@ -149,8 +139,8 @@ final class OpenApiContractTest {
                 .toList();
     }
 
-    private InProcessServerFixture start(String name, String... more) throws IOException {
-        return new InProcessServerFixture(
+    private TestServer start(String name, String... more) throws IOException {
+        return TestServer.restarting(
                 Files.createTempDirectory(folder, name), settings(more).toArray(String[]::new));
     }
 
@@ -165,7 +155,7 @@ final class OpenApiContractTest {
     @AfterAll
     void stop() throws IOException {
         client.close();
-        staging.stop(0);
+        staging.close();
         server.close();
     }
 
@@ -243,7 +233,7 @@ final class OpenApiContractTest {
     void examplesOfAReplicaAreTrue() throws Exception {
         String primary = "127.0.0.1:" + get(main, "/api/v1/replication").get("port");
         client.replace("db1:15600", primary);
-        try (InProcessServerFixture second = start("replica", "replication.follow=" + primary)) {
+        try (TestServer second = start("replica", "replication.follow=" + primary)) {
             String replica = second.httpAddress();
             await(
                     replica,
@@ -259,7 +249,7 @@ final class OpenApiContractTest {
     @Test
     @Order(6)
     void examplesOfOneMemberAreTrue() throws Exception {
-        try (InProcessServerFixture member = startMember("n1", "db1:15700", "db4:15700")) {
+        try (TestServer member = startMember("n1", "db1:15700", "db4:15700")) {
             for (OpenApiExample example : file("cluster")) {
                 send(main, KEY, request(example));
                 if (example.route().template().matches(".*/(cluster|drain|remove)")) {
@@ -275,7 +265,7 @@ final class OpenApiContractTest {
     @Test
     @Tag("nightly")
     void examplesOfTwoGroupsAreTrue() throws Exception {
-        try (InProcessServerFixture first = startMember("n1", "db1:15700");
+        try (TestServer first = startMember("n1", "db1:15700");
                 var _ = startMember("m1", "db4:15700")) {
             file("cluster").forEach(example -> proveOnMember(first.httpAddress(), example));
             file("cluster").forEach(example -> tryLimits(first.httpAddress(), example));
@@ -305,12 +295,12 @@ final class OpenApiContractTest {
         }
     }
 
-    private InProcessServerFixture startMember(String name, String... inExamples) throws IOException {
+    private TestServer startMember(String name, String... inExamples) throws IOException {
         String address = "127.0.0.1:" + TestPorts.free();
         for (String each : inExamples) {
             client.replace(each, address);
         }
-        InProcessServerFixture member = start(
+        TestServer member = start(
                 name, "cluster.enabled=true", "cluster.node=" + name, "cluster.nodes=[" + name + "@" + address + "]");
         // Only a leader answers this.
         await(member.httpAddress(), "/api/v1/kv", page -> page.has("data"));

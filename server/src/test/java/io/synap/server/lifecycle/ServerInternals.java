@@ -1,69 +1,70 @@
 package io.synap.server.lifecycle;
 
-import io.synap.replication.NodePersistence;
-import io.synap.replication.log.OperationLog;
+import io.synap.engine.StorageEngine;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.TempDirectories;
+import io.synap.server.cluster.grid.ClusterGrid;
+import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
+import io.synap.server.control.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.lifecycle.extension.ExtensionHost;
+import io.synap.server.testkit.TestServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** Starts whole servers for tests; each has a {@link DelayedQuorum} if all shall have one. No state. */
-public final class TestServer {
-    private TestServer() {}
-
-    /** Starts a server on free ports, with settings such as {@code persistence.enabled=false}. */
-    public static SynapServer start(String... settings) throws IOException {
-        List<String> all = new ArrayList<>(List.of("http.port=0", "resp.port=0", "replication.port=0"));
-        all.addAll(List.of(settings));
-        return start(SynapConfig.load(null, Map.of(), all));
-    }
-
-    public static SynapServer start(SynapConfig config) throws IOException {
-        return start(config, Clock.systemUTC());
-    }
-
-    /** As HOST:PORT. */
-    public static String httpAddress(SynapServer server) {
-        return server.describe().replaceFirst(".*http=(\\S+).*", "$1");
-    }
-
-    public static int httpPort(SynapServer server) {
-        return Integer.parseInt(httpAddress(server).replaceFirst(".*:", ""));
-    }
+/** Gives {@link TestServer} access to the package-private parts of {@link SynapServer}. Stateless. */
+public final class ServerInternals {
+    private ServerInternals() {}
 
     public static DataNode node(SynapServer server) {
         return server.storage().node();
     }
 
-    public static ExtensionHost logs(SynapServer server) {
+    public static ExtensionHost extensions(SynapServer server) {
         return server.logs().service();
     }
 
-    public static OperationLog log(SynapServer server) {
-        return persistence(server).log();
+    public static StorageEngine engine(SynapServer server) {
+        return server.storage().engine();
     }
 
-    public static NodePersistence persistence(SynapServer server) {
-        return Objects.requireNonNull(server.storage().persistence());
+    public static ReplicationPersistence storage(SynapServer server) {
+        return server.storage();
     }
 
+    public static @Nullable ReplicatedLog replicatedLog(SynapServer server) {
+        return server.storage().replicatedLog();
+    }
+
+    public static AccountAuthenticator accounts(SynapServer server) {
+        return server.accounts();
+    }
+
+    public static ClusterGrid grid(SynapServer server) {
+        return server.grid();
+    }
+
+    /** Starts a server that never has a {@link DelayedQuorum}. */
+    public static SynapServer startWithClock(SynapConfig config, Clock clock) throws IOException {
+        return SynapServer.start(config, clock);
+    }
+
+    /** Starts a server, with a {@link DelayedQuorum} if {@code -Dsynap.majority=late} applies to it. */
     public static SynapServer start(SynapConfig config, Clock clock) throws IOException {
         return start(LoadedConfig.of(config), clock, List.of(), TracingWiring.start(System.getenv()));
     }

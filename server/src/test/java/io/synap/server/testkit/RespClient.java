@@ -1,4 +1,4 @@
-package io.synap.server.process;
+package io.synap.server.testkit;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -35,12 +35,12 @@ public final class RespClient implements AutoCloseable {
     }
 
     /** @param replyMillisMax after which a reply is given up; 0 for never */
-    RespClient(String host, int port, int replyMillisMax) throws IOException {
+    public RespClient(String host, int port, int replyMillisMax) throws IOException {
         this(new Socket(host, port), replyMillisMax);
     }
 
     /** Over a connection of any kind, such as one with TLS. */
-    RespClient(Socket connected, int replyMillisMax) throws IOException {
+    public RespClient(Socket connected, int replyMillisMax) throws IOException {
         socket = connected;
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(replyMillisMax);

@@ -1,35 +1,26 @@
-package io.synap.server.cluster.sharding;
+package io.synap.server.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.TestPorts;
+import io.synap.server.cluster.sharding.GridFaults;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.BoundedJsonParser;
-import io.synap.server.lifecycle.InProcessServerFixture;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.process.RespClient;
+import io.synap.server.lifecycle.ServerInternals;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -37,19 +28,15 @@ import org.jspecify.annotations.Nullable;
  * Shard groups in this process, with one member each. They are numbered in the order in which they are {@linkplain #add added}, and
  * group 1 has all shards at first. Thread-safe.
  */
-public class ShardGroupCluster implements AutoCloseable {
+public class ShardGroupCluster extends TestCluster {
 
     private final Path folder;
     private final List<String> settings;
-    private final String scheme;
-    private final HttpClient http;
-    private final List<Integer> raftPorts;
-    private final List<Integer> httpPorts;
-    private final AtomicReferenceArray<@Nullable SynapServer> servers;
+    private final int groupCount;
     private final @Nullable GridFaults gridFaults = Boolean.getBoolean("synap.grid_faults") ? new GridFaults() : null;
 
-    private volatile InProcessServerFixture.Start starter = gridFaults == null ? TestServer::start : gridFaults::start;
-    private volatile String authorization = "";
+    private volatile TestServer.Starter starter =
+            gridFaults == null ? config -> ServerInternals.start(config, Clock.systemUTC()) : gridFaults::start;
 
     /**
      * Starts no server.
@@ -57,17 +44,13 @@ public class ShardGroupCluster implements AutoCloseable {
      * @param tls for requests; null for plain HTTP
      */
     public ShardGroupCluster(Path folder, int count, @Nullable SSLContext tls, String... settings) {
+        super(tls);
         this.folder = folder;
         this.settings = List.of(gridFaults == null ? settings : gridFaults.settings(settings));
-        this.scheme = tls == null ? "http" : "https";
-        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
-        this.http = (tls == null ? builder : builder.sslContext(tls)).build();
-        this.raftPorts = Stream.generate(TestPorts::free).limit(count).toList();
-        this.httpPorts = Stream.generate(TestPorts::free).limit(count).toList();
-        this.servers = new AtomicReferenceArray<>(count);
+        this.groupCount = count;
     }
 
-    final void startWith(InProcessServerFixture.Start other) {
+    public final void startWith(TestServer.Starter other) {
         starter = other;
     }
 
@@ -79,18 +62,13 @@ public class ShardGroupCluster implements AutoCloseable {
         IntStream.rangeClosed(1, count).forEach(this::awaitLeader);
     }
 
-    /** Sets the header of that name for the requests that follow. */
-    public void authorize(String header) {
-        authorization = header;
-    }
-
     /** Adds the next group. */
     public void add(int group) {
         assertThat(tryAdd(group)).isEqualTo("200 {\"group\":" + group + "}");
     }
 
     public String tryAdd(int group) {
-        return post(1, "/cluster/add-group", "{\"nodes\":\"" + member(group) + "\"}");
+        return post(1, "/cluster/add-group", "{\"nodes\":\"" + nodeEntry(group) + "\"}");
     }
 
     /** Waits until each of the first groups knows the leaders of the others. */
@@ -101,21 +79,26 @@ public class ShardGroupCluster implements AutoCloseable {
                                 other -> other == group || node(group).groups().leader(other) != null)));
     }
 
-    public String member(int group) {
-        return "n1@127.0.0.1:" + raftPorts.get(group - 1);
+    private static String memberName(int group) {
+        return "group" + group;
+    }
+
+    /** The entry of the group's member in {@code cluster.nodes}. */
+    public String nodeEntry(int group) {
+        return "n1@" + raftAddress(memberName(group));
     }
 
     public void start(int group, String... further) throws IOException {
         List<String> all = new ArrayList<>(List.of(
-                "persistence.dir=" + folder.resolve("group" + group),
+                "persistence.dir=" + folder.resolve(memberName(group)),
                 "http.port=" + httpPort(group),
                 "resp.port=0",
                 "replication.port=0",
                 "cluster.enabled=true",
-                "cluster.nodes=[" + member(group) + "]"));
+                "cluster.nodes=[" + nodeEntry(group) + "]"));
         all.addAll(settings);
         all.addAll(List.of(further));
-        servers.set(group - 1, starter.start(SynapConfig.load(null, Map.of(), all)));
+        register(memberName(group), TestServer.of(starter.start(SynapConfig.load(null, Map.of(), all))));
     }
 
     /** Waits until the member leads, and accepts every command. */
@@ -125,26 +108,25 @@ public class ShardGroupCluster implements AutoCloseable {
     }
 
     public void stop(int group) {
-        SynapServer running = servers.getAndSet(group - 1, null);
-        if (running != null) {
-            assertThat(running.close()).isTrue();
+        if (running().contains(memberName(group))) {
+            assertThat(stop(memberName(group))).isTrue();
         }
     }
 
-    public SynapServer server(int group) {
-        return Objects.requireNonNull(servers.get(group - 1));
+    public TestServer member(int group) {
+        return member(memberName(group));
     }
 
     public DataNode node(int group) {
-        return TestServer.node(server(group));
+        return member(group).node();
     }
 
     public int httpPort(int group) {
-        return httpPorts.get(group - 1);
+        return httpPort(memberName(group));
     }
 
     public RespClient connect(int group) throws IOException {
-        return new RespClient(server(group).respPort());
+        return new RespClient(member(group).respPort());
     }
 
     /** The reply of the Redis protocol; an error as its text. */
@@ -155,10 +137,6 @@ public class ShardGroupCluster implements AutoCloseable {
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
-    }
-
-    public static int shardOf(String name) {
-        return HashSlots.shardOf(name.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Moves the shard of a name. */
@@ -175,8 +153,7 @@ public class ShardGroupCluster implements AutoCloseable {
     }
 
     public JsonWebSocketClient socket(int group, @Nullable String key) {
-        return new JsonWebSocketClient(
-                http, URI.create(scheme.replace("http", "ws") + "://127.0.0.1:" + httpPort(group) + "/ws"), key);
+        return socket(memberName(group), "/ws", key);
     }
 
     /** The body of a request that must succeed; the request has ' for ". */
@@ -188,9 +165,7 @@ public class ShardGroupCluster implements AutoCloseable {
 
     /** The result of a command that must succeed. */
     public JsonNode command(int group, String name, String payload) {
-        JsonNode reply = json(group, "POST", "/command", "{'command':'" + name + "','payload':" + payload + "}");
-        assertThat(reply.path("success").asBoolean()).as(reply.toString()).isTrue();
-        return reply.path("payload");
+        return call(memberName(group), name, payload);
     }
 
     /** Returns the status and the body. */
@@ -198,7 +173,7 @@ public class ShardGroupCluster implements AutoCloseable {
         return send(group, method, "/api/v1" + path, body);
     }
 
-    String readiness(int group) {
+    public String readiness(int group) {
         return send(group, "GET", "/health/ready", "");
     }
 
@@ -207,22 +182,16 @@ public class ShardGroupCluster implements AutoCloseable {
     }
 
     private String send(int group, String method, String path, String body) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create(scheme + "://127.0.0.1:" + httpPort(group) + path))
-                .header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(body));
-        if (!authorization.isEmpty()) {
-            request.header("Authorization", authorization);
-        }
-        HttpResponse<String> reply = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+        HttpResponse<String> reply = send(requestTo(memberName(group), path)
+                        .method(method, body)
+                        .asJson())
                 .join();
         return reply.statusCode() + " " + reply.body();
     }
 
     @Override
-    public void close() {
-        http.shutdownNow();
-        for (int group = servers.length(); group > 0; group--) {
+    protected final void stopAll() {
+        for (int group = groupCount; group > 0; group--) {
             stop(group);
         }
         if (gridFaults != null) {

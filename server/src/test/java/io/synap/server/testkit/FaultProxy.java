@@ -1,4 +1,4 @@
-package io.synap.server.process;
+package io.synap.server.testkit;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,9 +1,8 @@
-package io.synap.server.cluster.sharding;
+package io.synap.server.testkit;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.core.value.BoundedJsonParser;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -25,11 +24,11 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
     private volatile String closeReason = "";
 
     /** @param headers names and values */
-    public JsonWebSocketClient(HttpClient http, int port, String path, @Nullable String key, String... headers) {
+    public JsonWebSocketClient(TestHttpClient http, int port, String path, @Nullable String key, String... headers) {
         this(http, URI.create("ws://127.0.0.1:" + port + path), key, headers);
     }
 
-    public JsonWebSocketClient(HttpClient http, URI uri, @Nullable String key, String... headers) {
+    public JsonWebSocketClient(TestHttpClient http, URI uri, @Nullable String key, String... headers) {
         WebSocket.Builder builder = http.newWebSocketBuilder();
         for (int i = 0; i < headers.length; i += 2) {
             builder.header(headers[i], headers[i + 1]);
@@ -68,7 +67,7 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
     }
 
     /** Reads the first part of a long message, and then nothing until {@link #next}. */
-    void awaitPart() {
+    public void awaitPart() {
         CompletableFuture<Void> first = new CompletableFuture<>();
         awaited = first;
         socket.request(1);

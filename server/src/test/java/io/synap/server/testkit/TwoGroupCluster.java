@@ -1,6 +1,5 @@
-package io.synap.server.cluster.sharding;
+package io.synap.server.testkit;
 
-import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -13,7 +12,7 @@ public final class TwoGroupCluster extends ShardGroupCluster {
         startFirst(2);
     }
 
-    public TwoGroupCluster(InProcessServerFixture.Start starter, Path folder, String... settings) throws IOException {
+    public TwoGroupCluster(TestServer.Starter starter, Path folder, String... settings) throws IOException {
         super(folder, 2, null, settings);
         startWith(starter);
         startFirst(2);
