@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Numbered steps that write all types of keys. Each step is atomic, and has the same effect on every server. */
-final class AllKeyTypesWorkload {
+public final class AllKeyTypesWorkload {
     private static final long FUTURE_MILLIS = 4_000_000_000_000L;
     private static final int DATABASES = 2;
     private static final int KINDS = 6;
@@ -25,7 +25,7 @@ final class AllKeyTypesWorkload {
     private AllKeyTypesWorkload() {}
 
     /** Returns when the step is acknowledged. */
-    static void execute(RespClient client, long seed, int step) throws IOException {
+    public static void execute(RespClient client, long seed, int step) throws IOException {
         Random random = new Random(seed + step);
         List<String[]> commands = new ArrayList<>();
         commands.add(words("SELECT " + step / KINDS % DATABASES));
@@ -115,7 +115,7 @@ final class AllKeyTypesWorkload {
     }
 
     /** All that a server has, by database and key. */
-    static Map<String, String> read(RespClient client) throws IOException {
+    public static Map<String, String> read(RespClient client) throws IOException {
         Map<String, String> all = new TreeMap<>();
         all.put("functions", String.valueOf(client.call("FUNCTION", "LIST", "WITHCODE")));
         for (int database = 0; database < DATABASES; database++) {

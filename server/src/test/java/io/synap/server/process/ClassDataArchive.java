@@ -19,8 +19,8 @@ import java.util.zip.ZipOutputStream;
  * The classes of this test run for servers in processes of their own, with an archive of those that a cluster member needs. It halves
  * the time to start. A JVM can only use such an archive if all classes are in jars.
  */
-final class ClassDataArchive {
-    static final ClassDataArchive OF_THIS_RUN = create();
+public final class ClassDataArchive {
+    public static final ClassDataArchive OF_THIS_RUN = create();
 
     private final String path;
     private final Path archive;
@@ -76,7 +76,7 @@ final class ClassDataArchive {
     }
 
     /** The options of a JVM that uses them. */
-    List<String> options() {
+    public List<String> options() {
         return options("SharedArchiveFile");
     }
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * stopped by one thread.
  */
 public final class ClusterProcesses implements AutoCloseable {
-    static final int COUNT = 3;
+    public static final int COUNT = 3;
     private static final int COUNT_MAX = 6;
     private static final int ROLE_MILLIS_MAX = 1_000;
 
@@ -55,7 +55,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** @param before the start of the first command line of each member */
-    ClusterProcesses(Path folder, List<String> before) throws IOException {
+    public ClusterProcesses(Path folder, List<String> before) throws IOException {
         this.folder = folder;
         this.hosts = null;
         this.ports = new CopyOnWriteArrayList<>(freePorts());
@@ -73,7 +73,8 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Members with a host each, which show each other their certificates; by loopback without hosts. */
-    static ClusterProcesses on(@Nullable NetworkNamespaces hosts, Path folder, String... settings) throws Exception {
+    public static ClusterProcesses on(@Nullable NetworkNamespaces hosts, Path folder, String... settings)
+            throws Exception {
         if (hosts == null) {
             return new ClusterProcesses(folder, settings);
         }
@@ -89,7 +90,7 @@ public final class ClusterProcesses implements AutoCloseable {
         return Stream.generate(TestPorts::free).limit(3 * COUNT_MAX).toList();
     }
 
-    String address(int member) {
+    public String address(int member) {
         NetworkNamespaces own = hosts;
         return own == null ? "127.0.0.1" : own.address(member);
     }
@@ -99,17 +100,17 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Starts a member. It knows the first three, and those before it. */
-    void start(int member) {
+    public void start(int member) {
         start(member, List.of());
     }
 
     /** Starts a member with further settings, which replace the usual ones. */
-    void start(int member, String... more) {
+    public void start(int member, String... more) {
         start(member, List.of(), more);
     }
 
     /** Starts a member that has run before, on the same ports for clients. */
-    void startAgain(int member) {
+    public void startAgain(int member) {
         start(
                 member,
                 "http.port=" + get(member).httpPort(),
@@ -117,12 +118,12 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** A member as {@code cluster.nodes} names it. */
-    String node(int member) {
+    public String node(int member) {
         return "n" + member + "@" + address(member) + ":" + ports.get(member);
     }
 
     /** @param before what comes before the command of the server */
-    void start(int member, List<String> before, String... more) {
+    public void start(int member, List<String> before, String... more) {
         List<String> all = new ArrayList<>(settings);
         String nodes = IntStream.range(0, Math.max(COUNT, member + 1))
                 .mapToObj(this::node)
@@ -173,7 +174,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Starts the members that have ended, and waits until all follow one of them. */
-    void startMissing() {
+    public void startMissing() {
         for (int i = 0; i < COUNT; i++) {
             if (!get(i).process().isAlive()) {
                 start(i);
@@ -185,18 +186,18 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** How many members there are, or were. */
-    int started() {
+    public int started() {
         return (int) IntStream.range(0, COUNT_MAX)
                 .filter(each -> members.get(each) != null)
                 .count();
     }
 
-    Path data(int member) {
+    public Path data(int member) {
         return folder.resolve("n" + member);
     }
 
     /** Deletes the data of a member that does not run. */
-    void wipe(int member) throws IOException {
+    public void wipe(int member) throws IOException {
         try (Stream<Path> files = Files.walk(data(member))) {
             for (Path each : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(each);
@@ -205,12 +206,12 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** From its next start on, a member has another port for the others. */
-    void move(int member) throws IOException {
+    public void move(int member) throws IOException {
         ports.set(member, TestPorts.free());
     }
 
     /** Changes a bit of the first file of a member that does not run, among those with such a name. */
-    void damage(int member, String prefix, int at) throws IOException {
+    public void damage(int member, String prefix, int at) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file(member, prefix, at), "rw")) {
             open.seek(at);
             int present = open.read();
@@ -220,7 +221,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** The first file of a member that has this prefix and contains this position. */
-    File file(int member, String prefix, int at) throws IOException {
+    public File file(int member, String prefix, int at) throws IOException {
         try (Stream<Path> files = Files.walk(data(member))) {
             return files.filter(each -> each.getFileName().toString().startsWith(prefix))
                     .filter(each -> !each.toString().contains("damaged-")
@@ -234,7 +235,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Waits until all members vote and answer. */
-    void awaitVoters() {
+    public void awaitVoters() {
         Pattern votes = Pattern.compile("\"role\":\"(leader|voter)\",\"answers\":true");
         // One that has lost its data is listed until it is removed, but does not answer reads before it was added
         // again.
@@ -252,19 +253,17 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** @param replyMillisMax after which a reply is given up; 0 for never */
-    RespClient connect(int member, int replyMillisMax) throws IOException {
+    public RespClient connect(int member, int replyMillisMax) throws IOException {
         return new RespClient(address(member), get(member).respPort(), replyMillisMax);
     }
 
     /** The reply of a member; null if it does not answer. The leader answers for it, if it can. */
-    @Nullable
-    Object call(int member, String... command) {
+    public @Nullable Object call(int member, String... command) {
         return call(member, false, command);
     }
 
     /** The reply to a command that reads what the member itself has; null if it does not answer. */
-    @Nullable
-    Object callItself(int member, String... command) {
+    public @Nullable Object callItself(int member, String... command) {
         return call(member, true, command);
     }
 
@@ -280,12 +279,12 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Sends an HTTP request to a member; returns the status and the body. */
-    String http(int member, String method, String path, String body) {
+    public String http(int member, String method, String path, String body) {
         return http(method, uri(member, path), body);
     }
 
     /** Whether a member passes its readiness probe. */
-    boolean isReady(int member) {
+    public boolean isReady(int member) {
         return http("GET", uri(member, "").resolve("/health/ready"), "").startsWith("200 ");
     }
 
@@ -304,7 +303,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** A GET request that is not sent yet. The timeout applies to each read, so it suits an event stream. */
-    HttpURLConnection request(int member, String path, int silenceMillisMax) throws IOException {
+    public HttpURLConnection request(int member, String path, int silenceMillisMax) throws IOException {
         HttpURLConnection request =
                 (HttpURLConnection) uri(member, path).toURL().openConnection(Proxy.NO_PROXY);
         request.setRequestProperty("Accept", "*/*");
@@ -318,7 +317,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Repeats a command that creates something until it exists. A busy machine can cause an election at any time. */
-    void create(int member, String... command) {
+    public void create(int member, String... command) {
         Eventually.untilAskingRarely(() -> {
             Object reply = call(member, command);
             return "OK".equals(reply) || String.valueOf(reply).contains("exists");
@@ -326,24 +325,24 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** What a member says about the cluster. */
-    String status(int member) {
+    public String status(int member) {
         return http(member, "GET", "/cluster", "");
     }
 
     /** Waits until a member shows another one as answering, in a role such as {@code leader|voter}. */
-    void awaitShown(int byMember, int member, String role) {
+    public void awaitShown(int byMember, int member, String role) {
         Pattern state =
                 Pattern.compile("\"name\":\"n" + member + "\"[^}]*\"role\":\"(" + role + ")\",\"answers\":true");
         Eventually.untilAskingRarely(() -> state.matcher(status(byMember)).find());
     }
 
     /** Waits until a member has logged a text since its process was started. */
-    void awaitLog(int member, String text) {
+    public void awaitLog(int member, String text) {
         Eventually.untilAskingRarely(() -> get(member).log().contains(text));
     }
 
     /** Waits until a member says that it leads. */
-    int awaitLeader() {
+    public int awaitLeader() {
         int[] leader = {-1};
         try {
             Eventually.untilAskingRarely(() -> {
@@ -376,12 +375,12 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Whether a reply to ROLE is that of a leader. */
-    static boolean leads(@Nullable Object reply) {
+    public static boolean leads(@Nullable Object reply) {
         return reply instanceof List<?> role && "master".equals(role.getFirst());
     }
 
     /** Writes at the leader, which is not the paused member; returns its number. */
-    int write(String key, String value, int paused) {
+    public int write(String key, String value, int paused) {
         int[] leader = {-1};
         Eventually.untilAskingRarely(() -> {
             for (int i = 0; i < COUNT && leader[0] < 0; i++) {
@@ -397,12 +396,12 @@ public final class ClusterProcesses implements AutoCloseable {
         return leader[0];
     }
 
-    int write(String key, String value) {
+    public int write(String key, String value) {
         return write(key, value, -1);
     }
 
     /** Writes until the leader has purged entries that a stopped member needs. */
-    void purgeRaftLog() {
+    public void purgeRaftLog() {
         String large = "x".repeat(2 << 20);
         int leader = write("b", "0");
         Path entries = data(leader).resolve("consensus");
@@ -426,7 +425,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Waits until each member has a value. Fails at once if any member has exited. */
-    void awaitOnAll(String key, String value) {
+    public void awaitOnAll(String key, String value) {
         for (int i = 0; i < COUNT; i++) {
             int member = i;
             try {

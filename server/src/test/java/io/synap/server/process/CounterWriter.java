@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.util.Objects;
 
 /** A client that writes rising numbers to a key until its connection ends. Thread-safe. */
-final class CounterWriter {
+public final class CounterWriter {
     private final String key;
     private final Thread thread;
     private volatile int confirmed;
 
     /** @param replicas how many replicas must have a number before it counts as confirmed */
-    CounterWriter(String key, int port, int replicas) {
+    public CounterWriter(String key, int port, int replicas) {
         this.key = key;
         this.thread = Thread.ofVirtual().start(() -> {
             try (RespClient client = new RespClient(port)) {
@@ -31,16 +31,16 @@ final class CounterWriter {
         return Objects.equals(client.call("WAIT", Integer.toString(replicas), "60000"), (long) replicas);
     }
 
-    String key() {
+    public String key() {
         return key;
     }
 
-    void awaitConfirmed(int count) {
+    public void awaitConfirmed(int count) {
         Eventually.until(() -> confirmed >= count);
     }
 
     /** The last confirmed number, after the connection has ended. */
-    int end() throws InterruptedException {
+    public int end() throws InterruptedException {
         thread.join();
         return confirmed;
     }

@@ -10,11 +10,11 @@ import java.util.jar.Manifest;
 import java.util.stream.Stream;
 
 /** The Java agents of servers in processes of their own. Each is given the data folder. No state. */
-final class JavaAgents {
+public final class JavaAgents {
     private JavaAgents() {}
 
     /** Adds an agent to all servers that start with a data folder from here on. */
-    static void add(Class<?> agent, Path data) throws IOException {
+    public static void add(Class<?> agent, Path data) throws IOException {
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes().putValue("Premain-Class", agent.getName());

@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the code of a Java agent to the entries of methods. Immutable. */
-record MethodEntryTransformer(List<Hook> hooks) implements ClassFileTransformer {
-    /** Code that runs at the entry of a method, which is named as in a {@link PausePoint}. */
-    record Hook(String owner, String method, Consumer<CodeBuilder> code) implements CodeTransform {
+public record MethodEntryTransformer(List<Hook> hooks) implements ClassFileTransformer {
+    /** Code that runs at the entry of a method, which is named as in a {@code PausePoint}. */
+    public record Hook(String owner, String method, Consumer<CodeBuilder> code) implements CodeTransform {
         boolean matches(MethodModel candidate) {
             String signature = candidate.methodName().stringValue()
                     + candidate.methodType().stringValue();

@@ -12,7 +12,7 @@ import java.util.List;
  * <p>Each host is a network namespace, and one more contains the bridge between them. This process reaches all hosts, whatever is
  * cut. The packets of a cut link go to an Ethernet address that nobody has, so both ends have to notice by themselves.
  */
-final class NetworkNamespaces implements AutoCloseable {
+public final class NetworkNamespaces implements AutoCloseable {
     /** The addresses are from 198.18.0.0/15, which is reserved for tests; each process has a network of its own there. */
     private static final int NETWORKS = 8_192;
 
@@ -26,7 +26,7 @@ final class NetworkNamespaces implements AutoCloseable {
     private final List<String> namespaces = new ArrayList<>();
 
     /** @throws IOException if this process may not create them, or has no program {@code ip} */
-    NetworkNamespaces(int count) throws IOException {
+    public NetworkNamespaces(int count) throws IOException {
         this.count = count;
         try {
             create(bridge);
@@ -71,23 +71,23 @@ final class NetworkNamespaces implements AutoCloseable {
         return "02:00:00:00:00:%02x".formatted(host);
     }
 
-    String address(int host) {
+    public String address(int host) {
         int last = network + host + 1;
         return "198.%d.%d.%d".formatted(18 + (last >> 16), last >> 8 & 0xff, last & 0xff);
     }
 
     /** What a command begins with that runs on a host. */
-    List<String> on(int host) {
+    public List<String> on(int host) {
         return List.of("ip", "netns", "exec", name(host));
     }
 
     /** Loses what one host sends to the other. */
-    void cut(int from, int to) throws IOException {
+    public void cut(int from, int to) throws IOException {
         send(from, to, "02:00:00:00:00:ff");
     }
 
     /** Nothing is lost any more. */
-    void heal() throws IOException {
+    public void heal() throws IOException {
         for (int from = 0; from < count; from++) {
             for (int to = 0; to < count; to++) {
                 if (from != to) {
@@ -98,7 +98,7 @@ final class NetworkNamespaces implements AutoCloseable {
     }
 
     /** Whether a host has TCP data whose retransmission has backed off, and can therefore arrive late. */
-    boolean isRetransmitting() {
+    public boolean isRetransmitting() {
         try {
             for (int host = 0; host < count; host++) {
                 if (ip("netns", "exec", name(host), "ss", "--tcp", "--numeric", "--info")

@@ -58,7 +58,7 @@ public final class ServerProcess implements AutoCloseable {
         return start(List.of("env", "OTEL_EXPORTER_OTLP_ENDPOINT=" + collector), data, settings);
     }
 
-    static List<String> withFiles(int filesMax) {
+    public static List<String> withFiles(int filesMax) {
         return List.of("bash", "-c", "ulimit -n " + filesMax + "; exec \"$@\"", "bash");
     }
 
@@ -67,12 +67,12 @@ public final class ServerProcess implements AutoCloseable {
      *
      * @param before what comes before the command of the server
      */
-    static ServerProcess start(List<String> before, Path data, String... settings) {
+    public static ServerProcess start(List<String> before, Path data, String... settings) {
         return start(before, ClassDataArchive.OF_THIS_RUN.options(), data, settings);
     }
 
     /** @param classes the options of the JVM for its classes */
-    static ServerProcess start(List<String> before, List<String> classes, Path data, String... settings) {
+    public static ServerProcess start(List<String> before, List<String> classes, Path data, String... settings) {
         Path log = data.resolveSibling(data.getFileName() + ".log");
         try {
             Process process = launch(before, classes, data, log, settings);

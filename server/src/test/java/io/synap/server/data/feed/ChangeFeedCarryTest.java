@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.server.lifecycle.ShardSequenceJump;
+import io.synap.server.cluster.replica.ShardSequenceJump;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

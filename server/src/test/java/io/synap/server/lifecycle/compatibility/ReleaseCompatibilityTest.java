@@ -1,0 +1,265 @@
+package io.synap.server.lifecycle.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.replication.clock.PersistedClock;
+import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * What released versions promised: data that was stored with them opens whole, and programs that were written against
+ * them find every name. Each folder of {@code released} is a version:
+ *
+ * <ul>
+ *   <li>{@code data-*.zip}, a data directory after an orderly stop and one after a kill, with {@code data-*.jsonl}, what
+ *       users then saw of it: a path and its answer on each line;
+ *   <li>{@code surface.txt}, the names, and {@code config.yml}, the settings.
+ * </ul>
+ */
+class ReleaseCompatibilityTest {
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final Path REQUESTS = resources().resolve("requests.txt");
+
+    private static final Pattern COMMAND = Pattern.compile("(resp \\S+ arity )-?(\\d+)");
+
+    /** What passes with time, or is known only while the server runs. */
+    private static final Set<String> PASSING = Set.of(
+            "request_id",
+            "ttl",
+            "ttl_ms",
+            "idle_ms",
+            "operations",
+            "hit_rate",
+            "counts",
+            "consumers",
+            "members",
+            "member_count",
+            "generation",
+            "last_rebalance_ms",
+            "last_rebalance_secs");
+
+    private static final List<String> PASSING_ENDINGS = List.of("_age_ms", "_per_second", "_bytes");
+
+    @TempDir
+    Path folder;
+
+    private final TestHttpClient client = new TestHttpClient();
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    static List<Path> versions() throws IOException {
+        try (Stream<Path> inside = Files.list(resources())) {
+            return inside.filter(Files::isDirectory).sorted().toList();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("versions")
+    void dataAndProgramsOfTheVersionStillWork(Path version) throws Exception {
+        List<String> broken = new ArrayList<>();
+        for (String data : List.of("data-closed", "data-killed")) {
+            TestServer server = open(version, data);
+            try {
+                for (String line : Files.readAllLines(version.resolve(data + ".jsonl"))) {
+                    JsonNode expected = MAPPER.readTree(line);
+                    String path = expected.get(0).asText();
+                    compare(expected.get(1), client.ask(server, "GET " + path), data + " " + path, broken);
+                }
+                if (data.equals("data-killed")) {
+                    Set<String> offered = namesOf(server);
+                    try (Stream<String> names = Files.lines(version.resolve("surface.txt"))) {
+                        names.filter(name -> !isOffered(name, offered)).forEach(name -> broken.add("gone: " + name));
+                    }
+                }
+            } finally {
+                server.close();
+            }
+        }
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void aWaitingJobThatWasStoredWithoutItsMessageIdGetsIt() throws Exception {
+        TestServer server = open(resources().resolve("11f8138"), "data-closed");
+        try {
+            Eventually.holds(() -> client.ask(server, "GET /api/v1/jobs/runs/report:march")
+                    .path("message_id")
+                    .asText()
+                    .equals("1"));
+        } finally {
+            server.close();
+        }
+    }
+
+    /** With -Dsynap.release=NAME the record is kept, as that of a released version. */
+    @Test
+    @Tag("ci")
+    void thisVersionOpensItsOwnRecord() throws Exception {
+        String name = System.getProperty("synap.release");
+        Path version = Files.createDirectory(
+                name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));
+        record(version);
+
+        dataAndProgramsOfTheVersionStillWork(version);
+    }
+
+    private void record(Path version) throws Exception {
+        Files.copy(Path.of("../config.yml"), version.resolve("config.yml"));
+        Path data = folder.resolve("filled");
+        List<String> requests = Files.readAllLines(REQUESTS);
+        TestServer server = TestServer.start(config(version, data, "persistence.fsync=always"));
+        sealEvents(server);
+        String member = "";
+        for (String request : requests) {
+            if (!request.startsWith("GET ")) {
+                String filled =
+                        request.replace("$digits", "0123456789".repeat(30_000)).replace("$member_id", member);
+                JsonNode answer = client.ask(server, filled);
+                assertThat(answer.has("http_status"))
+                        .as("%s: %s", request, answer)
+                        .isFalse();
+                member = answer.path("member_id").asText(member);
+            }
+        }
+        pack(data, version.resolve("data-killed.zip"));
+        client.ask(server, "POST /snapshot");
+        assertThat(server.stop()).isTrue();
+        pack(data, version.resolve("data-closed.zip"));
+        for (String archive : List.of("data-closed", "data-killed")) {
+            server = open(version, archive);
+            List<String> answers = new ArrayList<>();
+            for (String request : requests) {
+                if (request.startsWith("GET ")) {
+                    answers.add(MAPPER.writeValueAsString(List.of(request.substring(4), client.ask(server, request))));
+                }
+            }
+            Files.write(version.resolve(archive + ".jsonl"), answers);
+            Files.write(version.resolve("surface.txt"), namesOf(server));
+            server.close();
+        }
+    }
+
+    /** Creates the room {@code archive}, whose first events are only in a history file. */
+    private void sealEvents(TestServer server) throws Exception {
+        String room = "/api/v1/streams/archive";
+        client.ask(server, "PUT " + room + " {\"retention\":{\"memory_bytes\":300000}}");
+        for (int digits : new int[] {1, 2, 3, 300_000, 200_000}) {
+            client.ask(
+                    server,
+                    "POST %s/events {\"event\":\"stored\",\"data\":\"%s\"}".formatted(room, "7".repeat(digits)));
+        }
+        Eventually.holds(
+                () -> client.ask(server, "GET " + room).findPath("sealed_bytes").asLong() > 0);
+        // A snapshot waits until the history file is durable.
+        client.ask(server, "POST /snapshot");
+    }
+
+    /** A server on a copy of stored data, at the time when it was stored: leases and delays last as long as then. */
+    private TestServer open(Path version, String archive) throws IOException {
+        Path data = Files.createTempDirectory(folder, archive);
+        Instant stored = Instant.MIN;
+        try (FileSystem zip = FileSystems.newFileSystem(version.resolve(archive + ".zip"));
+                Stream<Path> files = Files.walk(zip.getPath("/"))) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, data.resolve(file.getRoot().relativize(file).toString()));
+                Instant written = Files.getLastModifiedTime(file).toInstant();
+                stored = written.isAfter(stored) ? written : stored;
+            }
+        }
+        // Until the machine that made the record reboots, the server would take the earlier clock for a step of the
+        // wall clock.
+        Files.deleteIfExists(data.resolve(PersistedClock.NAME));
+        // An archive knows seconds only, and the clock must not be behind what it timed.
+        Clock clock = Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stored.plusSeconds(1)));
+        return TestServer.start(config(version, data), clock);
+    }
+
+    private static void pack(Path data, Path archive) throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"));
+                Stream<Path> files = Files.walk(data)) {
+            // In this order the watermark LOG_END is copied before the segments, which a running server extends.
+            for (Path file : files.skip(1).sorted().toList()) {
+                Files.copy(file, zip.getPath(data.relativize(file).toString()), StandardCopyOption.COPY_ATTRIBUTES);
+            }
+        }
+    }
+
+    private static SynapConfig config(Path version, Path data, String... more) {
+        List<String> sets = new ArrayList<>(
+                List.of("persistence.dir=" + data, "persistence.segment_bytes=4mb", "http.port=0", "resp.port=0"));
+        sets.addAll(List.of(more));
+        return SynapConfig.load(version.resolve("config.yml"), Map.of(), sets);
+    }
+
+    private Set<String> namesOf(TestServer server) throws Exception {
+        return PublicApiSurface.of(
+                server.respPort(),
+                client.ask(server, "GET /api/v1/openapi.json"),
+                client.ask(server, "GET /metrics").asText());
+    }
+
+    private static boolean isOffered(String name, Set<String> offered) {
+        Matcher command = COMMAND.matcher(name);
+        if (!command.matches()) {
+            return offered.contains(name);
+        }
+        // One that takes more arguments than it did still takes those.
+        return offered.contains(name)
+                || IntStream.rangeClosed(1, Integer.parseInt(command.group(2)))
+                        .anyMatch(least -> offered.contains(command.group(1) + "-" + least));
+    }
+
+    /** Everything expected has to be there; new fields are welcome. */
+    private static void compare(JsonNode expected, JsonNode actual, String where, List<String> broken) {
+        if (expected.isObject() && actual.isObject()) {
+            expected.properties().stream()
+                    .filter(field -> !PASSING.contains(field.getKey())
+                            && PASSING_ENDINGS.stream().noneMatch(field.getKey()::endsWith))
+                    .forEach(field -> compare(
+                            field.getValue(), actual.path(field.getKey()), where + "." + field.getKey(), broken));
+        } else if (expected.isArray() && actual.isArray() && expected.size() == actual.size()) {
+            for (int i = 0; i < expected.size(); i++) {
+                compare(expected.get(i), actual.get(i), where + "[" + i + "]", broken);
+            }
+        } else if (!expected.equals(actual)) {
+            broken.add(where + " is " + (actual.isMissingNode() ? "gone" : actual) + ", not " + expected);
+        }
+    }
+
+    private static Path resources() {
+        return Path.of(URI.create(Objects.requireNonNull(ReleaseCompatibilityTest.class.getResource("/released"))
+                .toString()));
+    }
+}

@@ -1,0 +1,236 @@
+package io.synap.server.process.deployment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.process.ServerProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The launcher {@code synap}, installed in a folder of its own with the classes that are tested. */
+@Tag("ci")
+final class LauncherTest {
+    @TempDir
+    private Path folder;
+
+    private Path installed = Path.of("");
+
+    @BeforeEach
+    void install() throws IOException {
+        installed = LauncherInstallation.in(folder.resolve("Größe ☃"));
+    }
+
+    private String run(Map<String, String> environment, String... arguments) throws IOException, InterruptedException {
+        return run(environment, installed.resolve("synap"), arguments);
+    }
+
+    private String run(Map<String, String> environment, Path script, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("bash", script.toString()));
+        command.addAll(List.of(arguments));
+        ProcessBuilder builder =
+                new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true);
+        builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.startsWith("LANG"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        process.getOutputStream().close();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return said + "[" + process.waitFor() + "]";
+    }
+
+    @Test
+    void accentsArriveWhereNoLocaleIsSet() throws Exception {
+        Files.writeString(folder.resolve("Töne.yml"), "http.pört: 1");
+        assertThat(run(Map.of("LC_ALL", "C"), "server", "--config", "Töne.yml"))
+                .contains("Töne.yml:1:1: unknown setting 'http.pört'")
+                .endsWith("[2]");
+        assertThat(run(Map.of(), "kv", "get", "Grüße", "☃"))
+                .contains("does not take '☃'")
+                .endsWith("[2]");
+    }
+
+    @Test
+    void wordsInAnotherEncodingAreRefusedInsteadOfStoredInPart() throws Exception {
+        Path script = folder.resolve("old.sh");
+        Files.write(script, "exec bash \"$1\" kv get grün one".getBytes(StandardCharsets.ISO_8859_1));
+        assertThat(run(Map.of(), script, installed.resolve("synap").toString()))
+                .contains("'gr\ufffdn' is not UTF-8")
+                .endsWith("[2]");
+        assertThat(run(Map.of(), "kv", "get", "gr\ufffdn", "one")).contains("does not take 'one'");
+    }
+
+    @Test
+    void anInstalledLauncherFindsItsProgramAndSettingsThroughALink() throws Exception {
+        Path packaged = LauncherInstallation.packaged(folder.resolve("Größe/synap 1"));
+        Path link = Files.createSymbolicLink(folder.resolve("link"), packaged.resolve("bin/synap"));
+        Files.writeString(packaged.resolve("config.yml"), "installed: 1");
+        assertThat(run(Map.of(), link, "server"))
+                .contains(packaged.resolve("config.yml") + ":1:1: unknown setting 'installed'")
+                .endsWith("[2]");
+        Files.writeString(folder.resolve("config.yml"), "local: 1");
+        assertThat(run(Map.of(), link, "server")).contains("config.yml:1:1: unknown setting 'local'");
+        assertThat(run(Map.of(), link, "build")).contains("only in a checkout").endsWith("[1]");
+    }
+
+    @Test
+    void theLauncherIgnoresCdpathAndExplainsACopyOfItself() throws Exception {
+        Path relative = folder.relativize(installed.resolve("synap"));
+        Path copy = Files.copy(installed.resolve("synap"), folder.resolve("copy"));
+
+        assertThat(run(Map.of("CDPATH", "."), relative, "--version")).endsWith("[0]");
+        assertThat(run(Map.of(), copy, "server"))
+                .contains("make a symbolic link")
+                .endsWith("[1]");
+    }
+
+    @Test
+    void aBackupAsksTheServerOfTheEnvironment() throws Exception {
+        try (ServerProcess server = ServerProcess.start(folder.resolve("data"))) {
+            Path backup = folder.resolve("backup");
+            assertThat(run(Map.of("SYNAP_SERVER", "127.0.0.1:" + server.httpPort()), "backup", backup.toString()))
+                    .endsWith("[0]");
+            assertThat(backup.resolve("MANIFEST")).exists();
+        }
+    }
+
+    /** Gives the launcher a machine of this size, and a Java that prints its arguments. */
+    private void simulate(long megabytes, int cores) throws IOException {
+        Path memory = Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (megabytes << 10) + " kB\n");
+        Path java = Files.createDirectories(folder.resolve("jdk/bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+        Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
+        Path script = installed.resolve("synap");
+        Files.writeString(
+                script,
+                Files.readString(script)
+                        .replace("/proc/meminfo", memory.toString())
+                        .replace(" nproc ", " echo " + cores + " ")
+                        .replace("/sys/fs/cgroup", folder.resolve("groups").toString())
+                        .replace(
+                                "/proc/self/cgroup",
+                                folder.resolve("membership").toString()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "256, 32, 64, 32, Serial, 2",
+        "512, 2, 128, 64, Serial,",
+        "2048, 128, 256, 256, Serial, 16",
+        "8192, 4, 512, 512, Serial,",
+        "16384, 8, 1024, 1024, G1,",
+        "131072, 1, 1024, 1024, Serial,",
+        "131072, 64, 4096, 4096, G1,"
+    })
+    void flagsFollowFromMemoryAndCores(
+            long megabytes, int cores, int heap, int direct, String collector, Integer usedCores) throws Exception {
+        simulate(megabytes, cores);
+        assertThat(List.of(flagsIn("").split(" ", -1)))
+                .contains(
+                        "-Xmx" + heap + "m",
+                        "-XX:MaxDirectMemorySize=" + direct + "m",
+                        "-XX:+Use" + collector + "GC",
+                        "-XX:-AOTAdapterCaching")
+                .filteredOn(flag -> flag.contains("ActiveProcessorCount"))
+                .isEqualTo(usedCores == null ? List.of() : List.of("-XX:ActiveProcessorCount=" + usedCores));
+    }
+
+    @Test
+    void onlyMembersUseTheClusterCacheAndOnlyWhileItIsCurrent() throws Exception {
+        simulate(16_384, 2);
+        String jdk = folder.resolve("jdk").toString();
+        Map<String, String> plain = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on");
+        Map<String, String> member = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on", "SYNAP_CLUSTER_ENABLED", "true");
+        String name = "synap-cluster.aot";
+        Path cache = Files.createFile(installed.resolve("server/target/" + name));
+        Files.setLastModifiedTime(cache, FileTime.from(Instant.now().plusSeconds(60)));
+        Files.writeString(cache.resolveSibling(name + ".jdk"), jdk + "\n");
+        Files.writeString(
+                folder.resolve("config.yml"), "cluster:\n  # enabled: true\n  node: a\nauth:\n  enabled: true\n");
+
+        assertThat(run(plain, "server")).doesNotContain(name).endsWith("[0]");
+        assertThat(run(member, "server", "--set=cluster.enabled=false")).doesNotContain(name);
+        assertThat(run(member, "server")).contains(name);
+        assertThat(run(plain, "cluster", "local")).contains(name);
+        assertThat(run(plain, "server", "--set", "cluster.enabled=true")).contains(name);
+        for (String settings : List.of(
+                "cluster:\n  node: a\n\n# on\n  enabled: true", "cluster.enabled: true", "cluster: {enabled: true}")) {
+            Files.writeString(folder.resolve("member.yml"), settings);
+            assertThat(run(plain, "server", "--config", "member.yml"))
+                    .as(settings)
+                    .contains(name);
+        }
+        Files.setLastModifiedTime(cache, FileTime.fromMillis(0));
+        assertThat(run(member, "server")).doesNotContain(name);
+        assertThat(run(plain, "aot", "--clutser"))
+                .contains("aot takes only --cluster")
+                .endsWith("[1]");
+    }
+
+    @Test
+    void aotRemovesTheClusterCacheOfAnEarlierInstallation() throws Exception {
+        simulate(16_384, 2);
+        Files.copy(
+                Path.of("../packaging/start-up-cache.sh"),
+                Files.createDirectory(installed.resolve("packaging")).resolve("start-up-cache.sh"));
+        Path cache = Files.createFile(installed.resolve("server/target/synap-cluster.aot"));
+
+        String output = run(Map.of("JAVA_HOME", folder.resolve("jdk").toString(), "SYNAP_AOT", "on"), "aot");
+
+        assertThat(cache).doesNotExist();
+        assertThat(output).contains("aot --cluster makes it again");
+    }
+
+    @Test
+    void aCpuQuotaLimitsTheCores() throws Exception {
+        simulate(32_768, 64);
+        Path group = Files.createDirectories(folder.resolve("groups/cpu"));
+        Files.writeString(group.resolveSibling("cpu.max"), "250000 100000\n");
+        assertThat(flagsIn("0::/\n")).contains("-Xmx384m");
+        Files.writeString(group.resolve("cpu.cfs_quota_us"), "200000\n");
+        Files.writeString(group.resolve("cpu.cfs_period_us"), "50000\n");
+        assertThat(flagsIn("1:cpu,cpuacct:/\n")).contains("-Xmx512m");
+    }
+
+    @Test
+    void aCollectorOfTheEnvironmentReplacesTheChosenOne() throws Exception {
+        assertThat(run(Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC"), "--version"))
+                .endsWith("[0]");
+    }
+
+    @Test
+    void heapAndSocketBuffersFitTheContainer() throws Exception {
+        simulate(16_384, 2);
+        Path groups = Files.createDirectories(folder.resolve("groups/above/ours"));
+        Files.createDirectories(folder.resolve("groups/memory"));
+
+        // Version 2, where the limit of a group above holds too.
+        Files.writeString(groups.resolve("memory.max"), "max\n");
+        Files.writeString(groups.resolveSibling("memory.max"), (512L << 20) + "\n");
+        assertThat(flagsIn("0::/above/ours\n")).contains("-Xmx128m", "-XX:MaxDirectMemorySize=64m");
+        // Version 1, where a container may see the path that its group has on the host.
+        Files.writeString(folder.resolve("groups/memory/memory.limit_in_bytes"), (256L << 20) + "\n");
+        assertThat(flagsIn("5:cpu,cpuacct:/x\n4:memory:/docker/of-the-host\n"))
+                .contains("-Xmx64m", "-XX:MaxDirectMemorySize=32m");
+        Files.writeString(groups.resolveSibling("memory.max"), "max\n");
+        assertThat(flagsIn("0::/above/ours\n")).contains("-Xmx256m", "-XX:MaxDirectMemorySize=256m");
+    }
+
+    private String flagsIn(String groups) throws IOException, InterruptedException {
+        Files.writeString(folder.resolve("membership"), groups);
+        return run(Map.of("JAVA_HOME", folder.resolve("jdk").toString()), "server");
+    }
+}
