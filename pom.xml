@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>tests/output</module>
     <module>protocol</module>
     <module>engine</module>
     <module>replication</module>
@@ -43,12 +44,22 @@
     <argLine/>
     <!-- The highest JIT tier of the tests. Their JVMs end before C2 pays, as does javac: it would double their CPU time. -->
     <test.optimization>1</test.optimization>
-    <!-- The server runs with this collector too. A small young generation and huge pages save page faults. -->
-    <test.options>-Xmx512m -Xmn64m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:TieredStopAtLevel=${test.optimization} -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.options>
+    <!-- Most methods run too rarely to repay their compilation, but loops are compiled early. -->
+    <test.jit>-XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=200 -XX:Tier3CompileThreshold=4000 -XX:Tier3BackEdgeThreshold=15000 -XX:C1InlineStackLimit=30</test.jit>
+    <!-- The server runs with this collector too. The initial sizes save full collections, and huge pages save page faults. -->
+    <test.memory>-Xms512m -Xmx512m -Xmn160m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.memory>
+    <!-- Vert.x and Netty put each TLS key into a key store in memory, which by default takes 10,000 rounds of PBKDF2. -->
+    <test.tls>-Dkeystore.pkcs12.keyPbeIterationCount=1</test.tls>
+    <!-- Only the server processes that tests start verify bytecode. -->
+    <test.options>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=${test.optimization} ${test.jit} ${test.memory} ${test.tls} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.options>
     <!-- The tags of the later tiers of tests; see docs/internals/testing.md. -->
     <excludedGroups>ci,nightly</excludedGroups>
     <!-- Random tests repeat the same histories, except in .ci/nightly. -->
     <synap.seed>1</synap.seed>
+    <!-- The module tests/output writes the log of each test class to this folder, and prints the result of the class. -->
+    <synap.test_logs>${project.build.directory}/test-logs</synap.test_logs>
+    <surefire.printSummary>false</surefire.printSummary>
+    <failsafe.printSummary>false</failsafe.printSummary>
     <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
 
@@ -132,6 +143,12 @@
         <version>${version.jackson}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.synap</groupId>
+        <artifactId>synap-test-output</artifactId>
+        <version>${project.version}</version>
+        <scope>test</scope>
       </dependency>
       <dependency>
         <groupId>io.synap</groupId>
@@ -582,7 +599,13 @@
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
-            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            <additionalJOptions>
+              <option>-J-XX:TieredStopAtLevel=1</option>
+              <option>-J-XX:+UseSerialGC</option>
+              <option>-J-Xms512m</option>
+              <option>-J-XX:MetaspaceSize=256m</option>
+              <option>-J-XX:ReservedCodeCacheSize=240m</option>
+            </additionalJOptions>
           </configuration>
           <executions>
             <execution>
@@ -640,6 +663,7 @@
             <argLine>@{argLine} ${test.options}</argLine>
             <systemPropertyVariables>
               <synap.seed>${synap.seed}</synap.seed>
+              <synap.test_logs>${synap.test_logs}</synap.test_logs>
             </systemPropertyVariables>
             <runOrder>alphabetical</runOrder>
           </configuration>
@@ -653,6 +677,7 @@
             <argLine>@{argLine} ${test.options}</argLine>
             <systemPropertyVariables>
               <synap.seed>${synap.seed}</synap.seed>
+              <synap.test_logs>${synap.test_logs}</synap.test_logs>
             </systemPropertyVariables>
             <runOrder>alphabetical</runOrder>
           </configuration>
@@ -703,6 +728,10 @@
             <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
             <arg>-J-XX:+UseTransparentHugePages</arg>
             <arg>-J-Xlog:pagesize=off</arg>
+            <!-- The first javac of a build archives its classes for the others. -->
+            <arg>-J-XX:+AutoCreateSharedArchive</arg>
+            <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/tests/output/target/javac.jsa</arg>
+            <arg>-J-Xlog:cds*=off,aot*=off</arg>
           </compilerArgs>
         </configuration>
       </plugin>

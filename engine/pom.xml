@@ -14,12 +14,18 @@
   <properties>
     <!-- The model tests run hot loops, where C2 pays. -->
     <test.optimization>4</test.optimization>
+    <!-- With its defaults, C2 takes as much CPU time as the tests. Here it compiles only the hottest methods, and inlines less. -->
+    <test.jit>-XX:Tier4InvocationThreshold=50000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=200000 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5</test.jit>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.synap</groupId>
       <artifactId>synap-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
     </dependency>
   </dependencies>
 </project>

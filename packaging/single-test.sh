@@ -24,6 +24,7 @@ test_one() {
     rm -rf {.,docs,extensions,tests}/*/target/*-reports
     maven --quiet -Pmodel,containers -pl "${modules#,}" -am -Dmaven.compiler.useIncrementalCompilation=false \
         -Dtest="$surefire" -Dit.test="$failsafe" -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false \
+        -Dsynap.test_logs= -Dsurefire.printSummary -Dfailsafe.printSummary \
         -DforkCount=1 -Dmaven.javadoc.skip "$phase" "$@" || status=$?
     # Without this record, the next full build compiles every file again.
     rm -f {.,docs,extensions,tests}/*/target/maven-status/*/*/*/inputFiles.lst

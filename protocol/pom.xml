@@ -12,6 +12,13 @@
   <name>Synap protocol</name>
   <description>Error codes, operations and text formats that the server and its clients share.</description>
 
+  <dependencies>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
+  </dependencies>
+
   <build>
     <resources>
       <resource>

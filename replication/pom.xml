@@ -51,6 +51,10 @@
       <artifactId>synap-engine</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -29,4 +29,6 @@ jobs:
         if: failure()
         with:
           name: reports
-          path: '**/target/*-reports'
+          path: |
+            **/target/*-reports
+            **/target/test-logs

@@ -49,4 +49,6 @@ jobs:
         if: failure()
         with:
           name: reports-${{ matrix.part }}
-          path: '**/target/*-reports'
+          path: |
+            **/target/*-reports
+            **/target/test-logs

@@ -22,5 +22,9 @@
       <groupId>io.synap</groupId>
       <artifactId>synap-api-monitoring</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -26,5 +26,9 @@
       <groupId>com.maxmind.db</groupId>
       <artifactId>maxmind-db</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -30,5 +30,9 @@
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.synap</groupId>
+      <artifactId>synap-test-output</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -30,7 +30,7 @@ final class UsageTest {
         CliContext here = new CliContext(
                 InputStream.nullInputStream(), out, err, TerminalInfo.NONE, Map.of(), new CliClientCache());
         CommandLine line = new CommandLine(new ShellRootCommand());
-        CliCommandRegistry.addTo(line, here);
+        CliCommandRegistry.addTo(line, here, words);
         return line.execute(words);
     }
 

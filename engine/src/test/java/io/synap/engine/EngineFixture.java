@@ -43,7 +43,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     OperationOutcome apply(Operation operation) {
-        return apply(shardOf(operation), operation);
+        return withEncoded(operation, address -> applyEncoded(shardOfEncoded(address), address));
     }
 
     OperationOutcome apply(Shard shard, Operation operation) {
@@ -64,10 +64,10 @@ final class EngineFixture implements AutoCloseable {
 
     static <T> T withEncoded(Operation operation, LongFunction<T> use) {
         try (Arena memory = Arena.ofConfined()) {
-            long address =
-                    memory.allocate(OperationCodec.encodedLengthMax(operation)).address();
+            int lengthMax = OperationCodec.encodedLengthMax(operation);
+long address = memory.allocate(lengthMax).address();
             int length = OperationCodec.encode(operation, address);
-            if (length > OperationCodec.encodedLengthMax(operation)) {
+            if (length > lengthMax) {
                 throw new AssertionError("encoded longer than promised: " + operation);
             }
             return use.apply(address);
@@ -143,12 +143,9 @@ final class EngineFixture implements AutoCloseable {
         }
     }
 
-    private Shard shardOf(Operation operation) {
-        return withEncoded(
-                operation,
-                address -> engine.shard(
-                        HashSlots.shardOf(EncodedOperation.key(address), EncodedOperation.keyLength(address))));
-    }
+    private Shard shardOfEncoded(long operation) {
+return engine.shard(HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+}
 
     @Override
     public void close() {

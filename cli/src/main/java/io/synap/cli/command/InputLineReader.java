@@ -3,7 +3,6 @@ package io.synap.cli.command;
 import io.synap.protocol.text.NotTextException;
 import io.synap.protocol.text.TextEncoding;
 import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -75,15 +74,25 @@ public final class InputLineReader {
         return line.toByteArray();
     }
 
-    /** A buffer whose last bytes can be compared. */
-    private static final class Line extends ByteArrayOutputStream {
-        Line() {
-            super(256);
+    /** A buffer whose last bytes can be compared. Unlike ByteArrayOutputStream, it takes no lock for each byte. */
+    private static final class Line {
+        private byte[] bytes = new byte[256];
+        private int count;
+
+        void write(int octet) {
+            if (count == bytes.length) {
+                bytes = Arrays.copyOf(bytes, Math.min(2 * count, LINE_BYTES_MAX + 1));
+            }
+            bytes[count++] = (byte) octet;
         }
+
+        int size() { return count; }
+
+        byte[] toByteArray() { return Arrays.copyOf(bytes, count); }
 
         /** Compares at multiples of the length only, because characters start there. */
         boolean endsWith(byte[] end) {
-            return count % end.length == 0 && Arrays.equals(buf, count - end.length, count, end, 0, end.length);
+            return count % end.length == 0 && Arrays.equals(bytes, count - end.length, count, end, 0, end.length);
         }
     }
 

@@ -243,18 +243,24 @@ final class CronExpression {
         LocalDateTime time = from;
         while (time.toLocalDate().isBefore(end)) {
             if (!isDay(time.toLocalDate())) {
-                time = time.truncatedTo(ChronoUnit.DAYS).plusDays(1);
+                time = time.toLocalDate().plusDays(1).atStartOfDay();
             } else if (!hours.get(time.getHour())) {
                 time = time.truncatedTo(ChronoUnit.HOURS).plusHours(1);
             } else if (!minutes.get(time.getMinute())) {
-                time = time.truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
+                time = time.withSecond(0).plusMinutes(distanceToNext(minutes, time.getMinute()));
             } else if (!seconds.get(time.getSecond())) {
-                time = time.plusSeconds(1);
+                time = time.plusSeconds(distanceToNext(seconds, time.getSecond()));
             } else {
                 return Optional.of(time);
             }
         }
         return Optional.empty();
+    }
+
+    /** The distance to the next minute or second that matches, or else to the end of the hour or minute. */
+    private static int distanceToNext(BitSet matching, int from) {
+        int next = matching.nextSetBit(from);
+        return (next < 0 ? 60 : next) - from;
     }
 
     private boolean isDay(LocalDate date) {

@@ -218,7 +218,7 @@ public final class OperationCodec {
     }
 
     private static int encode(ShardPlacement placement, long target) {
-        OperationWriter writer = new OperationWriter().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
+        OperationWriter writer = OperationWriter.forOneOperation().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
         var _ = writer.putByte(placement.state().code())
                 .putInt(placement.group())
                 .putLong(placement.moves())
@@ -232,7 +232,7 @@ public final class OperationCodec {
     }
 
     private static OperationWriter encoded(TopicOperation operation) {
-        OperationWriter writer = new OperationWriter();
+        OperationWriter writer = OperationWriter.forOneOperation();
         var _ = TopicOperationCodec.encode(operation, writer);
         return writer;
     }
@@ -267,7 +267,7 @@ public final class OperationCodec {
     }
 
     private static int encodeAdvance(ShardControlOperation.Advance advance, long target) {
-        OperationWriter writer = new OperationWriter();
+        OperationWriter writer = OperationWriter.forOneOperation();
         writer.begin(OperationType.ADVANCE, HAS_ARGUMENT, 0, 0, 0, advance.itemsMax());
         advance.expired().forEach(writer::putShortBytes);
         var _ = writer.end();

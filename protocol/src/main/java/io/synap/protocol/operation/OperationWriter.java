@@ -26,6 +26,11 @@ public final class OperationWriter {
         this.buffer = buffer;
     }
 
+    /** Starts with a small buffer, because allocating a large one takes longer than writing an operation. */
+    static OperationWriter forOneOperation() {
+        return new OperationWriter(new NativeBuffer(256));
+    }
+
     /** Starts an operation on a name in native memory. */
     public OperationWriter begin(byte type, int flags, long name, int nameLength, long deadline, long argument) {
         buffer.shrinkTo(KEPT_BYTES_MAX);

@@ -61,6 +61,7 @@ final class LogWorkerCommand {
             throw run.misused("--memory must be from 1MB to half of the heap, " + (heap >> 21)
                     + "MB; SYNAP_JAVA_OPTS=-Xmx1g enlarges the heap");
         }
+        LoggingSetup.logUncaughtExceptions();
         SynapClient client = run.client();
         // A wrong login ends the command. Later failures are repeated.
         var _ = ProjectMetadataStore.projectIds(client);

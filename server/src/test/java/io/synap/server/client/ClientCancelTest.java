@@ -49,7 +49,7 @@ final class ClientCancelTest {
     /** A reply waits for the disk, so a cancel often finds its call executed but not answered. */
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException {
-        server = TestServer.start("persistence.dir=" + folder, "persistence.fsync=always", "metrics.host=false");
+        server = TestServer.start("persistence.dir=" + folder, "persistence.fsync=always", "persistence.segment_bytes=4mb", "metrics.host=false");
     }
 
     @AfterAll

@@ -42,7 +42,9 @@ public class LogsBudgetTest {
     }
 
     private static String word(Random random, int length) {
-        return new String(random.ints(length, 'g', 'z').toArray(), 0, length);
+        char[] letters = new char[length];
+for (int i = 0; i < length; i++) { letters[i] = (char) random.nextInt('g', 'z'); }
+return new String(letters);
     }
 
     private static Answer upload(LogServerFixture server, String project, String text) {

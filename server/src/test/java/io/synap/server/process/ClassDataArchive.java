@@ -1,5 +1,10 @@
 package io.synap.server.process;
 
+import java.nio.file.StandardOpenOption;
+import java.nio.charset.StandardCharsets;
+import java.nio.channels.FileChannel;
+import java.util.UUID;
+import java.io.BufferedOutputStream;
 import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
@@ -30,25 +35,45 @@ public final class ClassDataArchive {
         this.archive = archive;
     }
 
+    /** The test JVMs share the archive. The first one builds it, unless it exists for the same classes. */
     private static ClassDataArchive create() {
-        try {
-            Path folder = TempDirectories.temporary("synap-classes");
+        Path folder = Path.of("target", "class-data").toAbsolutePath();
+        List<Path> entries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1)).map(Path::of).toList();
+        try (FileChannel lock = FileChannel.open(folder.resolveSibling("class-data.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                var _ = lock.lock()) {
+            Path marker = folder.resolve(fingerprint(entries) + ".complete");
+            boolean isCurrent = Files.exists(marker);
+            if (!isCurrent && Files.exists(folder)) {
+                TempDirectories.delete(folder);
+            }
+            Files.createDirectories(folder);
             List<String> path = new ArrayList<>();
-            for (String each : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-                Path classes = Path.of(each);
-                path.add(
-                        Files.isDirectory(classes)
-                                ? jar(classes, folder, path.size()).toString()
-                                : each);
+            for (Path each : entries) {
+                path.add((Files.isDirectory(each) ? jar(each, folder, path.size()) : each).toString());
             }
             ClassDataArchive created =
                     new ClassDataArchive(String.join(File.pathSeparator, path), folder.resolve("classes.jsa"));
-            // The JVM writes the archive at its end.
-            leadCluster(created.options("ArchiveClassesAtExit"), folder.resolve("data"));
+            if (!isCurrent) {
+                // The JVM writes the archive at its end.
+                leadCluster(created.options("ArchiveClassesAtExit"), folder.resolve("data"));
+                TempDirectories.delete(folder.resolve("data"));
+                Files.createFile(marker);
+            }
             return created;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /** Changes with the JDK, and with the name or the modification time of any file on the class path. */
+    private static UUID fingerprint(List<Path> entries) throws IOException {
+        StringBuilder text = new StringBuilder(System.getProperty("java.home") + Runtime.version());
+        for (Path entry : entries.stream().filter(Files::exists).toList()) {
+            try (Stream<Path> files = Files.walk(entry)) {
+                files.forEach(file -> text.append(file).append(file.toFile().lastModified()));
+            }
+        }
+        return UUID.nameUUIDFromBytes(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Most of these servers are members, which also load Ratis and gRPC. */
@@ -63,10 +88,11 @@ public final class ClassDataArchive {
 
     private static Path jar(Path classes, Path folder, int number) throws IOException {
         Path jar = folder.resolve(number + ".jar");
-        try (OutputStream out = Files.newOutputStream(jar);
+if (Files.exists(jar)) { return jar; }
+        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(jar));
                 ZipOutputStream entries = new ZipOutputStream(out);
                 Stream<Path> files = Files.walk(classes)) {
-            entries.setLevel(1);
+            entries.setLevel(0);
             for (Path each : files.filter(Files::isRegularFile).toList()) {
                 entries.putNextEntry(new ZipEntry(classes.relativize(each).toString()));
                 Files.copy(each, entries);

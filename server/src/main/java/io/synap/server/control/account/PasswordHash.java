@@ -14,23 +14,29 @@ import org.bouncycastle.crypto.params.Argon2Parameters;
  * $argon2id$v=19$m=7168,t=5,p=1$SALT$HASH}. Thread-safe. One takes some 50 ms of processor time and 7 MiB.
  */
 final class PasswordHash {
-    private static final int MEMORY_KIB = 7 * 1024;
-    private static final int ROUNDS = 5;
+    record Cost(int memoryKib, int rounds) {}
+
     private static final int LANES = 1;
     private static final int SALT_BYTES = 16;
     private static final int HASH_BYTES = 32;
     private static final Pattern FORM =
             Pattern.compile("\\$argon2id\\$v=19\\$m=(\\d{1,7}),t=(\\d{1,3}),p=(\\d{1,2})\\$([\\w+/]+)\\$([\\w+/]+)");
 
-    /** The hash of no password, for users that do not exist. */
-    static final String UNKNOWN = text(MEMORY_KIB, ROUNDS, LANES, new byte[SALT_BYTES], new byte[HASH_BYTES]);
+    /** The cost with which passwords are hashed. Only tests change it; it is deliberately not a setting. */
+    static volatile Cost cost = new Cost(7 * 1024, 5);
 
     private PasswordHash() {}
+
+    /** The hash of no password, for users that do not exist. */
+    static String unknown() {
+        return text(cost, new byte[SALT_BYTES], new byte[HASH_BYTES]);
+    }
 
     static String of(String password, SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
-        return text(MEMORY_KIB, ROUNDS, LANES, salt, hash(password, MEMORY_KIB, ROUNDS, LANES, salt, HASH_BYTES));
+        Cost used = cost;
+return text(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, salt, HASH_BYTES));
     }
 
     /** Whether this is the hash of the password. */
@@ -64,9 +70,9 @@ final class PasswordHash {
         return hash;
     }
 
-    private static String text(int memoryKib, int rounds, int lanes, byte[] salt, byte[] hash) {
+    private static String text(Cost used, byte[] salt, byte[] hash) {
         Base64.Encoder encoder = Base64.getEncoder().withoutPadding();
         return "$argon2id$v=19$m=%d,t=%d,p=%d$%s$%s"
-                .formatted(memoryKib, rounds, lanes, encoder.encodeToString(salt), encoder.encodeToString(hash));
+                .formatted(used.memoryKib(), used.rounds(), LANES, encoder.encodeToString(salt), encoder.encodeToString(hash));
     }
 }

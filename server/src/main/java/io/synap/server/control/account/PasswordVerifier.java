@@ -99,7 +99,7 @@ final class PasswordVerifier implements AutoCloseable {
 
     /** Takes as long as {@link #verify}. */
     static void verifyDummy(String password) {
-        var _ = PasswordHash.matches(PasswordHash.UNKNOWN, password);
+        var _ = PasswordHash.matches(PasswordHash.unknown(), password);
     }
 
     void forget(String user) {

@@ -30,6 +30,16 @@ public final class LoggingSetup {
      */
     public static void start(LoggingConfig config, String version) throws IOException {
         start(context(), config, System.getenv(), version);
+        logUncaughtExceptions();
+    }
+
+    /** Logs the exception of each thread that dies, unless the thread has its own handler. This affects the whole process. */
+    public static void logUncaughtExceptions() {
+        Logger log = context().getLogger(LoggingSetup.class);
+        Thread.setDefaultUncaughtExceptionHandler((thread, uncaught) -> log.error(
+                "thread {} died of an uncaught exception",
+                thread.getName().isEmpty() ? "#" + thread.threadId() : thread.getName(),
+                uncaught));
     }
 
     static void start(LoggerContext context, LoggingConfig config, Map<String, String> environment, String version)

@@ -132,14 +132,15 @@ public final class EffectivePermissions {
                         .anyMatch(grant -> grant.permissions().contains(Permission.ADMIN)
                                 && appliesTo(grant, PermissionDomain.ADMIN, user));
         for (PermissionDomain domain : PermissionDomain.values()) {
+List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(grant, domain, user)).toList();
             for (Permission permission : Permission.values()) {
                 int index = index(domain, permission);
                 List<Glob> globs = new ArrayList<>();
                 List<Glob> logGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
-                for (PermissionGrant grant : grants) {
+                for (PermissionGrant grant : applicable) {
                     boolean holds = !denied && grant.permissions().stream().anyMatch(each -> each.includes(permission));
-                    if (holds && appliesTo(grant, domain, user)) {
+                    if (holds) {
                         everything[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
                         if (administers || grant.pattern().startsWith(ReservedNames.PREFIX)) {

@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,7 +60,7 @@ final class AccountServerTest {
     void start() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), ADMIN_KEY + "\n");
         server = TestServer.start(
-                "persistence.dir=" + folder.resolve("data"), "persistence.fsync=always", "auth.admin_key_file=" + key);
+                "persistence.dir=" + folder.resolve("data"), "persistence.fsync=always", "persistence.segment_bytes=4mb", "auth.admin_key_file=" + key);
     }
 
     @AfterEach
@@ -451,6 +452,7 @@ final class AccountServerTest {
 
     /** Verifying one password takes tens of milliseconds. */
     @Test
+    @FullCost
     void aThousandLoginsAtOnceDoNotHoldUpOthers() throws Exception {
         String address = "http://" + server.httpAddress();
         TestRequest login = TestRequest.to(address + "/auth/me")

@@ -1,5 +1,6 @@
 package io.synap.server.control.account;
 
+import io.synap.server.control.account.CheapPasswordHashing.FullCost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.security.SecureRandom;
@@ -17,11 +18,12 @@ final class PasswordHashTest {
     }
 
     @Test
+    @FullCost
     void everyHashHasItsSalt() {
         SecureRandom random = new SecureRandom();
         String hash = PasswordHash.of("päss", random);
         assertThat(hash).startsWith("$argon2id$v=19$m=7168,t=5,p=1$").isNotEqualTo(PasswordHash.of("päss", random));
         assertThat(PasswordHash.matches(hash, "päss")).isTrue();
-        assertThat(PasswordHash.matches(PasswordHash.UNKNOWN, "")).isFalse();
+        assertThat(PasswordHash.matches(PasswordHash.unknown(), "")).isFalse();
     }
 }

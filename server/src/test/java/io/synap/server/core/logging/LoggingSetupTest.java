@@ -1,5 +1,8 @@
 package io.synap.server.core.logging;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -211,6 +214,22 @@ class LoggingSetupTest {
                 .contains("\"correlationId\":\"r-2\",\"request_id\":\"r-2\"")
                 .doesNotContain("trace_");
         assertThat(lines.get(2)).doesNotContain("correlationId", "request_id", "trace_");
+    }
+
+    @Test
+    void aThreadThatDiesOfAnUncaughtExceptionIsLogged(@TempDir Path folder) throws Exception {
+        Path file = folder.resolve("synap.log");
+        LoggingSetup.start(config("logging.output=file", "logging.file=" + file), "1");
+        try {
+            Thread.ofPlatform().name("synap-sample").start(() -> {
+                throw new IllegalStateException("a bug");
+            }).join();
+        } finally {
+            // This also writes the queued lines to the file.
+            LoggingSetup.start(config(), "1");
+        }
+        assertThat(Files.readAllLines(file)).anySatisfy(line -> assertThat(line)
+                .contains("ERROR", "thread synap-sample died of an uncaught exception", "IllegalStateException: a bug"));
     }
 
     static LoggingConfig config(String... settings) {

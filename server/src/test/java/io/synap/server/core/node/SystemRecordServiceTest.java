@@ -48,7 +48,7 @@ final class SystemRecordServiceTest {
     private record Server(StorageEngine engine, NodePersistence persistence, DataNode node) implements Closeable {
         static Server open(Path folder, FileStore files) throws IOException {
             StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
-            WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, 1 << 20, 64L << 20, 1000);
+            WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, 1 << 20, 4L << 20, 1000);
             PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
             NodePersistence persistence =
                     NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());

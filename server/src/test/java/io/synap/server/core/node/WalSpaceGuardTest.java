@@ -41,7 +41,7 @@ final class WalSpaceGuardTest {
     Path folder;
 
     private NodePersistence open(StorageEngine engine, FileStore files) throws IOException {
-        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, EXTERNAL_BYTES, 64L << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, EXTERNAL_BYTES, 4L << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         return NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
     }

@@ -37,7 +37,7 @@ class NotificationsAfterFsyncTest {
     private final List<NodePersistence> opened = new ArrayList<>();
 
     private RespTestServer start() {
-        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 32 << 10, 8, 64L << 20, 64L << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 32 << 10, 8, 64L << 20, 4L << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         return RespTestServer.gated(engine -> {
             try {

@@ -179,7 +179,7 @@ class TlsTest {
                     List.of("health", "--cacert", file),
                     List.of("config", "get", "maxmemory", "--resp", resp))) {
                 CommandLine line = new CommandLine(new RootCliCommand());
-                CliCommandRegistry.addTo(line, here);
+                CliCommandRegistry.addTo(line, here, words.toArray(String[]::new));
                 assertThat(line.execute(words.toArray(String[]::new)))
                         .as(printed.toString(StandardCharsets.UTF_8))
                         .isZero();

@@ -22,7 +22,8 @@ class HistoryComparisonTest {
     private static final int EVENTS = 1200;
 
     /** Times and epochs differ between rooms. */
-    private static final Pattern VARYING = Pattern.compile("\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:)");
+    /** The lookahead only saves time: it rejects most positions of a long reply with one comparison. */
+    private static final Pattern VARYING = Pattern.compile("(?=[\\d:])(?:\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:))");
 
     private final SplittableRandom random = new SplittableRandom(TestSeed.get());
     private int lastId;

@@ -80,7 +80,7 @@ class EmbeddedTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"os", "everysec", "always"})
     void whatOneThreadHasWrittenAllOthersRead(String fsync) throws Exception {
-        TestServer server = server("persistence.fsync=" + fsync);
+        TestServer server = server("persistence.fsync=" + fsync, "persistence.segment_bytes=4mb");
         try (SynapClient client = client(server)) {
             int threads = 8;
             int keys = 200;
@@ -128,7 +128,7 @@ class EmbeddedTransportTest {
 
     @Test
     void callsOfOneThreadAreExecutedInTheirOrderThoughNoneIsAwaited() throws Exception {
-        TestServer server = server("persistence.fsync=always");
+        TestServer server = server("persistence.fsync=always", "persistence.segment_bytes=4mb");
         try (SynapClient client = client(server)) {
             int threads = 16;
             int count = 300;
@@ -322,7 +322,7 @@ class EmbeddedTransportTest {
 
     @Test
     void aServerThatStopsUnderLoadAnswersEveryCall() throws Exception {
-        TestServer server = server("persistence.fsync=always");
+        TestServer server = server("persistence.fsync=always", "persistence.segment_bytes=4mb");
         SynapClient client = client(server);
         List<CompletableFuture<Void>> calls = new CopyOnWriteArrayList<>();
         CountDownLatch pending = new CountDownLatch(4);
@@ -364,7 +364,7 @@ class EmbeddedTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "always"})
     void aSubscriptionGetsNoMoreThanItsCredit(String fsync) throws Exception {
-        TestServer server = server("persistence.fsync=" + fsync);
+        TestServer server = server("persistence.fsync=" + fsync, "persistence.segment_bytes=4mb");
         try (Transport transport = server.transport();
                 SynapClient client = client(server)) {
             command(client, "stream.create", with("room", "news"));

@@ -76,7 +76,7 @@ final class DurabilityTest {
     void aToolAnswersWhenItsWriteIsSynced() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
-        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 4 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         NodePersistence kept =
                 NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
@@ -103,7 +103,7 @@ final class DurabilityTest {
     void noPartOfALongReplyIsShownBeforeItIsSynced() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
-        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 4 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         NodePersistence kept =
                 NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));

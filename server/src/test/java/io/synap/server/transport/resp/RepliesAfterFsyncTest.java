@@ -43,7 +43,7 @@ class RepliesAfterFsyncTest {
     private @Nullable NodePersistence persistence;
 
     private RespTestServer start(int ringBytes, int inlineBytesMax) {
-        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, ringBytes, inlineBytesMax, 8, 64L << 20, 64L << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, ringBytes, inlineBytesMax, 8, 64L << 20, 4L << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         Function<StorageEngine, @Nullable WriteAheadLog> open = engine -> {
             try {

@@ -119,10 +119,8 @@ final class ErrorChangeDetector {
     }
 
     private boolean endsFile(SignalSeries error) {
-        SignalTimeline routine = service.timeline(Signal.ROUTINE, "");
-        return service.isUploaded
-                && (error.level == LogEntryLevel.FATAL || error.exception != null)
-                && routine.count() >= ROUTINE_RECORDS_MIN
+        if (!service.isUploaded || (error.level != LogEntryLevel.FATAL && error.exception == null)) { return false; }
+SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.count() >= ROUTINE_RECORDS_MIN
                 && routine.last() <= error.total.first();
     }
 

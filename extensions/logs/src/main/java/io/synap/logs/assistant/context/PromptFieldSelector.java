@@ -42,7 +42,7 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
         String fields = minimal + " " + (tier == OutputDetailLevel.MINIMAL ? "" : standard) + " "
                 + (tier == OutputDetailLevel.FULL ? full : "");
         for (String field : fields.strip().split(" +", -1)) {
-            String[] parts = field.split("[=@]", -1);
+            String[] parts = field.replace('@', '=').split("=", -1);
             String path = parts[parts.length - 1];
             JsonNode value = row.at("/" + path);
             if (value.isNull() || (value.isValueNode() ? value.asText().isEmpty() : value.isEmpty())) {
@@ -50,7 +50,7 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
             }
             if (field.contains("@")) {
                 shown.put(parts[0], Instant.ofEpochMilli(value.asLong()).toString());
-            } else if (path.matches(".*(example|template)") && value.asText().length() >= STORED_CHARS) {
+            } else if ((path.endsWith("example") || path.endsWith("template")) && value.asText().length() >= STORED_CHARS) {
                 shown.put(parts[0], redaction.apply(withoutLastWord(value.asText())) + "...");
             } else {
                 boolean isId = IDS.contains(path.substring(path.lastIndexOf('/') + 1));

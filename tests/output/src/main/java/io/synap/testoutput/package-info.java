@@ -1,0 +1,2 @@
+/** Keeps a test run quiet: it prints one line for each test class, and the log of a class that fails. */
+package io.synap.testoutput;
