@@ -1,6 +1,8 @@
 package io.synap.engine;
 
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
 
 /**
  * The options of an {@link StorageEngine}.
@@ -10,6 +12,9 @@ import io.synap.engine.kv.LruLfuMode;
  * before
  */
 public record EngineOptions(long hashSeed, LruLfuMode accessTracking, int valueBytesMax) {
+    /** No overshoot creates a value or message that is larger than the settings of a server can allow. */
+    private static final int OVERSHOOT_BYTES_LIMIT = 64 << 20;
+
     /** The largest allowed {@code valueBytesMax}: 512 MiB. */
     public static final int VALUE_BYTES_LIMIT = 512 << 20;
 
@@ -18,5 +23,17 @@ public record EngineOptions(long hashSeed, LruLfuMode accessTracking, int valueB
             throw new IllegalArgumentException(
                     "valueBytesMax is " + valueBytesMax + ", not in 0 to " + VALUE_BYTES_LIMIT);
         }
+    }
+
+    /** A size limit plus the size of one stored value, for a write that follows others in its transaction or script. */
+    public static int withOvershoot(int bytesMax, int valueBytesMax) {
+        return Math.max(bytesMax, (int) Math.min(OVERSHOOT_BYTES_LIMIT, (long) bytesMax + valueBytesMax));
+    }
+
+    /** The longest value that an operation may create. */
+    static int valueLimit(long operation, int valueBytesMax) {
+        return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS)
+                ? withOvershoot(valueBytesMax, valueBytesMax)
+                : valueBytesMax;
     }
 }

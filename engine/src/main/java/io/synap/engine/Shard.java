@@ -270,7 +270,7 @@ public final class Shard implements CollectionCursor.Owner {
         byte type = EncodedOperation.type(operation);
         selectDatabase(EncodedOperation.database(operation));
         return OperationType.isOfKeys(type)
-                ? writer.growth(operation, now, valueBytesMax)
+                ? writer.growth(operation, now, EngineOptions.valueLimit(operation, valueBytesMax))
                 : family(type).growth(operation, now);
     }
 
@@ -286,7 +286,7 @@ public final class Shard implements CollectionCursor.Owner {
      * undefined then, and the node must stop
      */
     public void apply(long operation, long operationTime, OperationOutcome outcome, OperationResultSink sink) {
-        apply(operation, operationTime, valueBytesMax, outcome, sink);
+        apply(operation, operationTime, EngineOptions.valueLimit(operation, valueBytesMax), outcome, sink);
     }
 
     private void apply(

@@ -59,7 +59,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
             return false;
         }
         int index = HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        return shards[index].writer.exceeds(operation, valueBytesMax);
+        return shards[index].writer.exceeds(operation, EngineOptions.valueLimit(operation, valueBytesMax));
     }
 
     /** The maximum size of a value that a client can write. */

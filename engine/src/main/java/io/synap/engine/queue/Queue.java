@@ -199,7 +199,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return (depthMax > 0 && depth() + messages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
     }
 
-    boolean exceedsBounds() {
+    /** Whether it holds more than its max_depth or max_bytes. */
+    public boolean exceedsBounds() {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
         return (depthMax > 0 && depth() > depthMax) || (bytesMax > 0 && bytes() > bytesMax);

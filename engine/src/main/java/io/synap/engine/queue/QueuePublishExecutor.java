@@ -4,7 +4,9 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +46,7 @@ final class QueuePublishExecutor {
         if (!any) {
             return;
         }
-        if (queue.setting(QueueSetting.OVERFLOW) != 0) {
+        if (queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)) {
             dropOldest(queue, newMessage.dropsById(), now);
         }
         // Purged messages no longer count as used memory, so they must be freed faster than others take their place.
@@ -68,7 +70,13 @@ final class QueuePublishExecutor {
                 bytes += newMessage.bytes(queue) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
             }
         }
-        return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 ? bytes - freedByOne(queue) : bytes;
+        return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)
+                ? bytes - freedByOne(queue)
+                : bytes;
+    }
+
+    private static boolean overshoots(long operation) {
+        return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS);
     }
 
     /** The bytes freed for one more message if the queue is full and drops its oldest. */
@@ -125,7 +133,7 @@ final class QueuePublishExecutor {
     ErrorCode refuse(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);
         long bytesMax = queue.setting(QueueSetting.MAX_BYTES);
-        if (depthMax == 0 && bytesMax == 0) {
+        if ((depthMax == 0 && bytesMax == 0) || overshoots(operation)) {
             return null;
         }
         long count = 0;

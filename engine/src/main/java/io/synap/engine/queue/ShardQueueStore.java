@@ -68,6 +68,12 @@ public final class ShardQueueStore implements DataTypeStore {
         return queue != null && queue.hasReady();
     }
 
+    /** Whether the queue exists and {@linkplain Queue#exceedsBounds exceeds its bounds}. */
+    public boolean exceedsBounds(byte[] name) {
+        Queue queue = queues.find(name);
+        return queue != null && queue.exceedsBounds();
+    }
+
     /** The queues whose names follow this one, in the unsigned order of names; all queues for null. */
     public Iterable<Queue> after(byte @Nullable [] name) {
         return queues.after(name);

@@ -50,6 +50,9 @@ public final class EncodedOperation {
                 || (type == OperationType.SHARED_CREATE && SharedGroupOperationCodec.continuesDeliveries(operation))) {
             return OperationType.HISTORY_LEVEL;
         }
+        if (type == OperationType.QUEUE_PUBLISH && has(operation, OperationFlags.OVERSHOOTS)) {
+            return OperationType.QUEUE_OVERSHOOT_LEVEL;
+        }
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.level(type));
     }
 
@@ -63,6 +66,11 @@ public final class EncodedOperation {
 
     public static void setDatabase(long operation, int database) {
         RawMemory.putByte(operation + 1, (byte) database);
+    }
+
+    /** Sets the flag {@link OperationFlags#OVERSHOOTS}. */
+    public static void allowOvershoot(long operation) {
+        RawMemory.putInt(operation, RawMemory.getInt(operation) | OperationFlags.OVERSHOOTS << 16);
     }
 
     public static byte type(long operation) {

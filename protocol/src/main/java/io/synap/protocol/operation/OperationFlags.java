@@ -26,5 +26,11 @@ public final class OperationFlags {
     /** The operation belongs to a session, see {@link IdempotencyHeader}. */
     public static final int IN_SESSION = 1 << 10;
 
+    /**
+     * The operation follows a write of its transaction or script, which a refusal would leave incomplete. QUEUE_PUBLISH ignores the
+     * capacity of the queue. An operation on a key has a higher value limit, which does not concern replay.
+     */
+    public static final int OVERSHOOTS = 1 << 11;
+
     private OperationFlags() {}
 }

@@ -207,6 +207,9 @@ public final class OperationType {
     /** The feature level of sealed events. */
     static final int HISTORY_LEVEL = 7;
 
+    /** The feature level of a QUEUE_PUBLISH with {@link OperationFlags#OVERSHOOTS}. */
+    public static final int QUEUE_OVERSHOOT_LEVEL = 8;
+
     private OperationType() {}
 
     /** Whether it belongs to the move of a shard: an operation or an item of an image. */

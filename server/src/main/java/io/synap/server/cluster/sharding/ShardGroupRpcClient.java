@@ -305,24 +305,29 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     @Override
     public <T> CompletionStage<T> start(Job<T> job) {
-        return submit(jobs, job);
+        return startWithin(LeaderTracker.WAIT_MILLIS_MAX, job);
+    }
+
+    /** The wait for a thread and the retries of all steps share the timeout. After it, each step has one attempt. */
+    <T> CompletionStage<T> startWithin(long millis, Job<T> job) {
+        return submit(jobs, millis, job);
     }
 
     @Override
     public <T> CompletionStage<T> start(int group, Job<T> job) {
-        return submit(groupJobs.computeIfAbsent(group, _ -> newJobPool()), job);
+        return submit(groupJobs.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.WAIT_MILLIS_MAX, job);
     }
 
-    private <T> CompletionStage<T> submit(ExecutorService pool, Job<T> job) {
-        Retries queued = new Retries(LeaderTracker.WAIT_MILLIS_MAX);
+    private <T> CompletionStage<T> submit(ExecutorService pool, long millis, Job<T> job) {
+        Retries attempts = new Retries(millis);
         CompletableFuture<T> done = new CompletableFuture<>();
         try {
             pool.execute(() -> {
                 try {
-                    if (queued.isExpired()) {
+                    if (attempts.isExpired()) {
                         throw new SynapException(ErrorCode.OVERLOADED);
                     }
-                    done.complete(job.run(this::gather));
+                    done.complete(job.run((kind, shards, request) -> gather(kind, shards, request, attempts)));
                 } catch (InterruptedException stopping) {
                     done.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
                 } catch (IOException | RuntimeException failed) {
@@ -335,11 +340,15 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return done;
     }
 
-    /** See {@link ScatterGather.Shards#ask}. It blocks. */
+    @Override
     public List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
             throws IOException, InterruptedException {
+        return gather(kind, shards, request, new Retries(LeaderTracker.WAIT_MILLIS_MAX));
+    }
+
+    private List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request, Retries attempts)
+            throws IOException, InterruptedException {
         List<DataInputStream> responses = new ArrayList<>();
-        Retries attempts = new Retries(LeaderTracker.WAIT_MILLIS_MAX);
         long missing = shards;
         while (true) {
             for (int group : owners(missing)) {

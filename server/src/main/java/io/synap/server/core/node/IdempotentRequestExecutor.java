@@ -59,6 +59,7 @@ public final class IdempotentRequestExecutor {
         int index = Long.numberOfTrailingZeros(held);
         access.within(null);
         access.begin(held, expands);
+        ShardTransaction own = access.transaction();
         try {
             if (request == null) {
                 return work.get();
@@ -76,7 +77,10 @@ public final class IdempotentRequestExecutor {
             byte[] reply = new byte[0];
             try {
                 reply = work.get();
-                if (!access.transaction().hasWritten()
+                if (own.wasPaused) {
+                    request.markDecided();
+                    own.completion = later -> completeSuspended(index, request, command, later);
+                } else if (!own.hasWritten()
                         && access.lateAttempts().remembersNoOps(request)
                         && isDefinite.test(reply)) {
                     access.ensureServing();
@@ -84,11 +88,21 @@ public final class IdempotentRequestExecutor {
                 }
                 return reply;
             } finally {
-                if (remembersNoOp || access.transaction().hasWritten()) {
+                if (remembersNoOp || (own.hasWritten() && !own.wasPaused)) {
                     request.markDecided();
                     var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
                 }
             }
+        } finally {
+            if (!own.wasPaused) {
+                access.commit();
+            }
+        }
+    }
+
+    private void completeSuspended(int index, IdempotencySequencer request, String command, byte[] reply) {
+        try {
+            var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
         } finally {
             access.commit();
         }

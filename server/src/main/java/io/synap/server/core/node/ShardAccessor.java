@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.CpuCachePrefetcher;
+import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.family.OperationOutcome;
@@ -175,7 +176,26 @@ public final class ShardAccessor {
         if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
+        if (transaction.followsWrite() && canExceedValueLimit(operation)) {
+            EncodedOperation.allowOvershoot(operation);
+        }
         ensureLevel(operation);
+    }
+
+    private boolean canExceedValueLimit(long operation) {
+        byte type = EncodedOperation.type(operation);
+        return type == OperationType.APPEND
+                || type == OperationType.SET_RANGE
+                || (OperationType.isOfKeys(type)
+                        && EncodedOperation.valueLength(operation)
+                                > node.engine().valueBytesMax());
+    }
+
+    /** The size limit of a message or event for the present command, see {@link ShardTransaction#followsWrite}. */
+    public int messageLimit(int bytesMax) {
+        return transaction.followsWrite()
+                ? EngineOptions.withOvershoot(bytesMax, node.engine().valueBytesMax())
+                : bytesMax;
     }
 
     private void stampEvent(long operation) {
@@ -613,8 +633,8 @@ public final class ShardAccessor {
     }
 
     /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of an earlier step */
-    public void ensureTransactionCapacity() {
-        transaction.ensureCapacity(transactionLimit());
+    public void ensureTransactionCapacity(boolean addsData) {
+        transaction.ensureCapacity(transactionLimit(), addsData);
     }
 
     public TransactionSizeLimit transactionLimit() {

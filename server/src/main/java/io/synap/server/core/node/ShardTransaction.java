@@ -5,14 +5,20 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.replication.log.WalRecordBuilder;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +94,24 @@ public final class ShardTransaction {
     /** See {@link #ensureKeepsUnreceived}. */
     private @Nullable SynapException refusedReceive;
 
+    /** See {@link #noteUnreadRoom}. */
+    final Set<Bytes> unreadRooms = new HashSet<>();
+
+    /** See {@link #followsWrite}. */
+    private boolean followsWrite;
+
+    private boolean hasQueueOvershoot;
+
+    /** The commands that have started above the {@link TransactionSizeLimit}. */
+    private int commandsAboveLimit;
+
+    /** See {@link #allowSuspension}. */
+    private boolean allowsSuspension;
+
+    /** See {@link #completeSuspended}. */
+    @Nullable
+    Consumer<byte[]> completion;
+
     private boolean hasOtherEffects;
     // See borrow.
     private long borrowedStart;
@@ -103,13 +127,23 @@ public final class ShardTransaction {
         notifications = new KeyspaceNotificationRecorder(node.notifications());
     }
 
-    /** @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if no further command may write */
-    void ensureCapacity(TransactionSizeLimit limit) {
+    /**
+     * @param addsData whether the command can store what an earlier one has removed. A few of those may start above the limit
+     * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
+     */
+    void ensureCapacity(TransactionSizeLimit limit, boolean addsData) {
         if (refusesWrites && refusal != null) {
             throw refusal;
         }
-        limit.check(
-                record.bytes() + (long) OPERATION_BYTES * record.count(), "the writes of the transaction or script");
+        long bytes = record.bytes() + (long) OPERATION_BYTES * record.count();
+        if (addsData
+                && bytes > limit.bytesMax()
+                && bytes <= 2 * limit.bytesMax()
+                && commandsAboveLimit < OVERSHOOT_MAX) {
+            commandsAboveLimit++;
+            return;
+        }
+        limit.check(bytes, "the writes of the transaction or script");
     }
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
@@ -168,6 +202,11 @@ public final class ShardTransaction {
         locks.allowed = shards;
     }
 
+    /** Whether {@link #restrictTo} allows a shard. */
+    public boolean mayUse(int shard) {
+        return (locks.allowed & 1L << shard) != 0;
+    }
+
     /** The number of operations that the transaction has applied. */
     public int operations() {
         return record.count();
@@ -202,6 +241,49 @@ public final class ShardTransaction {
     public void beginStep() {
         continuesAfterErrors = true;
         refusesWrites = refusal != null;
+        beginCommand();
+    }
+
+    /** Begins a command of a client's transaction or script. */
+    public void beginCommand() {
+        followsWrite = hasWritten();
+        hasQueueOvershoot = false;
+    }
+
+    /**
+     * Whether an earlier command has written. The present one may then overshoot size limits and the capacity of a queue, because a
+     * refusal would lose what the earlier one has removed.
+     */
+    public boolean followsWrite() {
+        return followsWrite;
+    }
+
+    public void noteQueueOvershoot() {
+        hasQueueOvershoot = true;
+    }
+
+    /** Whether the last command has published beyond the capacity of its queue. */
+    public boolean hasQueueOvershoot() {
+        return hasQueueOvershoot;
+    }
+
+    /** Lets a script pause the transaction of an {@link IdempotentRequestExecutor} whose only work it is. */
+    public void allowSuspension(boolean allows) {
+        allowsSuspension = allows;
+    }
+
+    public boolean allowsSuspension() {
+        return allowsSuspension;
+    }
+
+    /**
+     * Ends the enclosing transaction of a script that was suspended in a session.
+     *
+     * @param reply the reply to a retry; empty for RESULT_FORGOTTEN
+     */
+    public void completeSuspended(byte[] reply) {
+        restrictTo(ANY_SHARD);
+        Objects.requireNonNull(completion).accept(reply);
     }
 
     /**
@@ -242,9 +324,16 @@ public final class ShardTransaction {
         }
     }
 
-    /** Whether a receive was refused for capacity, so that a trim could remove events that were not delivered. */
-    public boolean hasRefusedReceive() {
-        return refusedReceive != null;
+    /** Notes that a group has not got its events of a room, because its read was refused for capacity. */
+    public void noteUnreadRoom(NativeRange room) {
+        if (depth > 0 && (dryRun == null || !dryRun.isDependent())) {
+            unreadRooms.add(Bytes.of(room));
+        }
+    }
+
+    /** See {@link #noteUnreadRoom}. */
+    public boolean isUnreadRoom(NativeRange room) {
+        return !unreadRooms.isEmpty() && unreadRooms.contains(Bytes.of(room));
     }
 
     /** @throws SynapException the error of a refused receive, if the operation could remove what that has not delivered */
@@ -315,6 +404,11 @@ public final class ShardTransaction {
         failedScriptRead = null;
         refusedReceive = null;
         refusesWrites = false;
+        unreadRooms.clear();
+        followsWrite = false;
+        commandsAboveLimit = 0;
+        allowsSuspension = false;
+        completion = null;
         borrowedEnd = 0;
         hasOtherEffects = false;
         next = kept.address();

@@ -49,6 +49,7 @@ public final class TransactionDryRun implements AutoCloseable {
             "DUMP",
             "RESTORE",
             "XGROUP",
+            "XREADGROUP",
             "QREDRIVE",
             "PUBLISH",
             "SPUBLISH");
@@ -129,6 +130,15 @@ public final class TransactionDryRun implements AutoCloseable {
         isRoomDenied = true;
     }
 
+    boolean isDependent() {
+        return isDependent;
+    }
+
+    /** Lets the refusal of the present command count, although an earlier command has used one of its names. */
+    public void markIndependent() {
+        isDependent = false;
+    }
+
     /** Notes a key, queue or room of the present command. */
     public void uses(CommandSpec command, long name, int length) {
         long hash = hash(name, length);
@@ -174,7 +184,8 @@ public final class TransactionDryRun implements AutoCloseable {
 
     private boolean refusesTransaction(CommandSpec command, SynapException error) {
         return switch (error.code()) {
-            case KEY_TOO_LARGE,
+            case QUEUE_FULL,
+                    KEY_TOO_LARGE,
                     VALUE_TOO_LARGE,
                     MESSAGE_TOO_LARGE,
                     CHANNEL_TOO_LONG,
@@ -209,10 +220,11 @@ public final class TransactionDryRun implements AutoCloseable {
                 && (engine.exceedsValueLimit(operation) || growsAboveLimit(shard, operation))) {
             return new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
-        Queue queue = (type == OperationType.QUEUE_PUBLISH || type == OperationType.QUEUE_REDRIVE) && !isDependent
+        Queue queue = type == OperationType.QUEUE_PUBLISH || (type == OperationType.QUEUE_REDRIVE && !isDependent)
                 ? shard.queues().find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
                 : null;
-        ErrorCode rejection = queue == null
+        // A dependent publish may overshoot the capacity of a queue, unless that is exceeded already.
+        ErrorCode rejection = queue == null || (isDependent && !queue.exceedsBounds())
                 ? null
                 : messages.computeIfAbsent(queue, PlannedMessages::new).add(operation, access.now());
         if (rejection == ErrorCode.MESSAGE_TOO_LARGE) {
@@ -244,5 +256,6 @@ public final class TransactionDryRun implements AutoCloseable {
     @Override
     public void close() {
         access.transaction.dryRun = null;
+        access.transaction.unreadRooms.clear();
     }
 }

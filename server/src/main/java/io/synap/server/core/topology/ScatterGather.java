@@ -27,6 +27,11 @@ public interface ScatterGather {
             throw refusal();
         }
 
+        @Override
+        public List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request) {
+            throw refusal();
+        }
+
         private SynapException refusal() {
             return new SynapException(
                     ErrorCode.NOT_SUPPORTED, "this server has only some shards of a cluster; ask one of its members");
@@ -39,7 +44,7 @@ public interface ScatterGather {
         T run(Shards shards) throws IOException, InterruptedException;
     }
 
-    /** Asks the leaders. */
+    /** Asks the leaders. All steps of a job share one timeout, which begins when the job is started. */
     @FunctionalInterface
     interface Shards {
         /**
@@ -74,4 +79,8 @@ public interface ScatterGather {
      * @throws IOException if the outcome is not known
      */
     DataInputStream call(int group, String kind, byte[] request) throws IOException;
+
+    /** As {@link Shards#ask}, with a timeout of its own. It blocks. */
+    List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
+            throws IOException, InterruptedException;
 }

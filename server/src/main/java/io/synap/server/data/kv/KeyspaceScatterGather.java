@@ -140,7 +140,8 @@ public final class KeyspaceScatterGather {
             }
             Supplier<byte[]> attempt = RpcAttempts.newRequest();
             try {
-                return sum(shards.ask(FLUSH, -1L, () -> {
+                // The timeout of the job ends before the deadlines, so a flush could follow its error.
+                return sum(access.groups().scatterGather().gather(FLUSH, -1L, () -> {
                     ByteArrayOutputStream question = new ByteArrayOutputStream();
                     question.writeBytes(attempt.get());
                     question.writeBytes(deadlines.toByteArray());

@@ -135,7 +135,7 @@ public final class QueueService {
 
     private void checkPayload(NativeRange payload) {
         countMessage();
-        if (payload.length() > limits.messageBytesMax()) {
+        if (payload.length() > access.messageLimit(limits.messageBytesMax())) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
     }
@@ -152,7 +152,16 @@ public final class QueueService {
      * @throws SynapException MESSAGE_TOO_LARGE if the batch would not fit into the empty queue
      */
     public OperationOutcome publish() {
-        OperationOutcome outcome = write(ShardAccessor.noSink());
+        long operation = writer.end();
+        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
+        boolean lacksCapacity =
+                outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
+        if (lacksCapacity && mayOvershoot(operation)) {
+            // The flag raises the feature level of a standalone server, so it is only set where it is needed.
+            EncodedOperation.allowOvershoot(operation);
+            outcome = access.write(operation, ShardAccessor.noSink());
+            access.transaction().noteQueueOvershoot();
+        }
         if (outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE) {
             throw new SynapException(
                     ErrorCode.MESSAGE_TOO_LARGE,
@@ -160,6 +169,14 @@ public final class QueueService {
                             + " larger than all that the queue may hold (max_depth, max_bytes)");
         }
         return outcome;
+    }
+
+    /** Jobs record a refused message as a failed run, so internal queues keep their limits. */
+    private boolean mayOvershoot(long operation) {
+        return access.transaction().followsWrite()
+                && access.mayUseLevel(OperationType.QUEUE_OVERSHOOT_LEVEL)
+                && !InternalQueues.isInternal(
+                        RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
     }
 
     /** The ID of a published message; for a duplicate, the ID of the earlier message. */

@@ -1,5 +1,7 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
@@ -9,7 +11,6 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +42,7 @@ final class LongRunningScript {
         this.interpreter = interpreter;
         this.commands = commands;
         this.function = function;
-        this.arguments = SlowLog.cut(call.arguments());
+        this.arguments = commands.request();
         this.suspension = caller.suspend();
         this.transaction = access.pause();
     }
@@ -107,8 +108,10 @@ final class LongRunningScript {
         dropped.mark();
         loop.executing(true);
         access.resume(transaction);
+        boolean hasResult = false;
         try {
-            return interpreter.resume(true);
+            hasResult = interpreter.resume(true);
+            return hasResult;
         } finally {
             loop.executing(false);
             dropped.discard();
@@ -116,9 +119,22 @@ final class LongRunningScript {
             if (interpreter.isSuspended()) {
                 var _ = access.pause();
             } else {
-                access.commit();
+                commit(hasResult);
             }
             access.endBatch();
+        }
+    }
+
+    private void commit(boolean hasResult) {
+        boolean inSession = transaction.allowsSuspension();
+        access.commit();
+        if (inSession) {
+            ScriptOutputBuffer result = interpreter.result();
+            // The code of an error could invite another retry, although the script has written.
+            boolean isKept = hasResult
+                    && result.length() <= IdempotencyLimits.RESULT_BYTES_MAX
+                    && RawMemory.getByte(result.address()) != '-';
+            transaction.completeSuspended(isKept ? RawMemory.toArray(result.address(), result.length()) : new byte[0]);
         }
     }
 }

@@ -306,6 +306,7 @@ public final class LuaInterpreter {
         LuaStackFrame frame = own.frame();
         control.mayRefuse = false;
         frame.state = state;
+        control.calling = state;
         try {
             return control.reason() == null ? callOrRaise(own, builtin) : 0;
         } catch (ScriptOutputBuffer.Full | OutOfMemoryError full) {
@@ -323,7 +324,8 @@ public final class LuaInterpreter {
         LuaStackFrame frame = own.frame();
         try {
             int results = own.sandbox().call(builtin);
-            postponedBuiltin = results < 0 ? builtin : -1;
+            // The sandbox passes the command of a nested coroutine on to its parent.
+            postponedBuiltin = results < 0 && frame.state == coroutine ? builtin : -1;
             return results;
         } catch (LuaError error) {
             LuaCApi.setTop(frame.state, 0);

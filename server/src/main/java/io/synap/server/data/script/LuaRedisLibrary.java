@@ -26,12 +26,16 @@ final class LuaRedisLibrary {
     private boolean resp3;
     private int logged;
 
+    /** Whether the last postponed command raises its error, as that of {@code redis.call} does. */
+    private boolean postponedRaises;
+
     /** The next byte of the reply that is being converted. */
     private long at;
 
     void addTo(Map<String, LuaStackFrame.Builtin> all) {
         all.put("redis.call", frame -> call(frame, true));
         all.put("redis.pcall", frame -> call(frame, false));
+        all.put("own.raises", frame -> frame.push(postponedRaises));
         all.put("redis.acl_check_cmd", this::check);
         all.put("redis.setresp", this::setProtocol);
         all.put("redis.log", this::log);
@@ -63,6 +67,7 @@ final class LuaRedisLibrary {
         if (error == null) {
             at = host().call(command, resp3);
             if (at == ScriptCommandHost.POSTPONED) {
+                postponedRaises = raises;
                 // The arguments stay on the stack for the repeat.
                 return LuaCApi.yieldValues(frame.state, frame.top());
             }

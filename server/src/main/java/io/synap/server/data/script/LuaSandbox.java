@@ -47,6 +47,7 @@ final class LuaSandbox {
         all.put("own.caught", _ -> caught());
         all.put("own.resume", _ -> frame.push(control.enter(frame)));
         all.put("own.suspended", _ -> suspended());
+        all.put("own.raise", _ -> raise());
         all.put("own.guard", _ -> guard());
         all.put("own.compiled", LuaVarargStackCheck::add);
         all.put("own.registered", _ -> register());
@@ -172,6 +173,12 @@ final class LuaSandbox {
     private int suspended() {
         control.leave(frame, (int) frame.number(1));
         return frame.top() - 1;
+    }
+
+    /** Lets a coroutine raise the value with which it is resumed. */
+    private int raise() {
+        control.raise(LuaCApi.toThread(frame.state, 1));
+        return 0;
     }
 
     private int guard() {

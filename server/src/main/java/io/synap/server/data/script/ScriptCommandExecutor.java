@@ -1,9 +1,13 @@
 package io.synap.server.data.script;
 
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
@@ -16,7 +20,9 @@ import io.synap.server.transport.resp.RespCaller;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandEntry;
 import io.synap.server.transport.resp.RespEventLoop;
+import io.synap.server.transport.resp.stats.SlowLog;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +42,13 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private final ScriptExecutionControl control;
 
+    private final ScriptQueueBackpressure backpressure;
+    private String script = "";
+
+    /** The arguments of the script's command. They are valid until it yields. */
+    private @Nullable RespArguments request;
+
+    private @Nullable List<byte[]> requestCopy;
     private @Nullable RespCaller caller;
 
     private @Nullable HistoryMissException awaited;
@@ -48,7 +61,8 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private int slot;
     private int database;
 
-    ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control) {
+    ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control, ScriptQueueBackpressure backpressure) {
+        this.backpressure = backpressure;
         this.control = control;
         this.loop = loop;
         this.access = loop.access();
@@ -58,7 +72,10 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * @param slotOfKeys that of the declared keys
      * @param oneSlot whether all commands of the script must use one slot
      */
-    void begin(RespCaller from, boolean mayOnlyRead, int slotOfKeys, boolean oneSlot) {
+    void begin(RespCaller from, ScriptInvocation invocation, boolean mayOnlyRead, int slotOfKeys, boolean oneSlot) {
+        script = invocation.name();
+        request = invocation.arguments();
+        requestCopy = null;
         slot = slotOfKeys;
         hasOneSlot = oneSlot;
         caller = from;
@@ -74,6 +91,14 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         HistoryMissException miss = awaited;
         awaited = null;
         return miss;
+    }
+
+    /** The script's command, shortened as in the slow log. The first call must precede the script's first resumption. */
+    List<byte[]> request() {
+        if (requestCopy == null) {
+            requestCopy = SlowLog.cut(Objects.requireNonNull(request));
+        }
+        return requestCopy;
     }
 
     private RespCaller caller() {
@@ -107,12 +132,27 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             }
             slot = CrossSlotCheck.both(slot, used);
         }
+        if (command.writes() && meetsBackpressure(command, arguments)) {
+            access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), false);
+            return error("QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
+        }
         if (writes && !hasWritten && !control.beginWriting()) {
             return error("ERR the script was stopped");
         }
         hasWritten |= writes;
         long reply = capture(command, arguments, resp3);
+        if (access.transaction().hasQueueOvershoot()) {
+            backpressure.add(script, request(), Bytes.of(arguments.bytes(1)));
+        }
         return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? reworded(reply) : reply;
+    }
+
+    private boolean meetsBackpressure(RespCommandEntry command, RespArguments arguments) {
+        if (access.transaction().hasWritten() || !backpressure.appliesTo(script)) {
+            return false;
+        }
+        Bytes queue = command.spec().family() == CommandFamily.QUEUE ? Bytes.of(arguments.bytes(1)) : null;
+        return backpressure.refuses(access, script, request(), queue);
     }
 
     /** SELECT applies only to the script. */
@@ -121,7 +161,8 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         int outside = client.database();
         client.select(database);
         control.inCommand(true);
-        access.historyReader().onLateMiss(control.canSuspendInCommand() ? LateMiss.SUSPEND : LateMiss.BLOCK);
+        boolean suspends = control.canSuspendInCommand(access.transaction().allowsSuspension());
+        access.historyReader().onLateMiss(suspends ? LateMiss.SUSPEND : LateMiss.BLOCK);
         try {
             return loop.atomic().capture(caller(), command, arguments, resp3);
         } catch (HistoryMissException miss) {

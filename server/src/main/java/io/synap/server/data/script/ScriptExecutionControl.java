@@ -58,6 +58,9 @@ public final class ScriptExecutionControl {
     /** Whether no Java frame lies between the allocator and the next protected call. */
     boolean mayRefuse;
 
+    /** The coroutine that has called the running Java function. */
+    long calling;
+
     private boolean hasRefused;
     private boolean collectsEarly;
 
@@ -131,9 +134,13 @@ public final class ScriptExecutionControl {
         isInCommand = executes;
     }
 
-    /** Whether the present {@code redis.call} can yield. Only for the thread of the interpreter. */
-    boolean canSuspendInCommand() {
-        return mayYield && depth == 0 && LuaCApi.isYieldable(threads[0]);
+    /**
+     * Whether the present {@code redis.call} can yield. Only for the thread of the interpreter.
+     *
+     * @param inSession whether the script is in a session, where it is not preempted but may yield for a load
+     */
+    boolean canSuspendInCommand(boolean inSession) {
+        return (mayYield || inSession) && LuaCApi.isYieldable(calling);
     }
 
     /** Called before the first write of a script; false if it was stopped. */

@@ -108,18 +108,19 @@ final class ScriptRunner {
                 access.transaction().restrictTo(shards);
             }
             if (calls == null) {
-                calls = new ScriptCommandExecutor(call.loop(), running.control());
+                calls = new ScriptCommandExecutor(call.loop(), running.control(), scripts.backpressure());
             }
             if (flags != null && flags.contains(ScriptFlag.ALLOW_OOM)) {
                 access.transaction().markAdmitted();
             }
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
-            calls.begin(call.caller(), readsOnly, slot, oneSlot);
+            calls.begin(call.caller(), invocation, readsOnly, slot, oneSlot);
             if (!running.run(invocation, calls, mayYield, scripts.limits())) {
                 ScriptCommandExecutor commands = calls;
                 if (scripts.start(() -> new LongRunningScript(call, running, commands, function))) {
                     return;
                 }
+                access.transaction().allowSuspension(false);
                 var _ = running.resume(false);
             }
         } finally {

@@ -14,6 +14,7 @@ public final class SharedScriptState {
 
     private final ScriptCache cache = new ScriptCache();
     private final FunctionLibraryStore libraries;
+    private final ScriptQueueBackpressure backpressure = new ScriptQueueBackpressure();
 
     /**
      * At most one for each event loop, because no script starts while the shard transaction of another is paused. There are several only
@@ -35,6 +36,10 @@ public final class SharedScriptState {
 
     public FunctionLibraryStore libraries() {
         return libraries;
+    }
+
+    ScriptQueueBackpressure backpressure() {
+        return backpressure;
     }
 
     ScriptLimits limits() {

@@ -137,12 +137,32 @@ public final class SharedGroupDeliveryService {
             OperationResultSink sink) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
         admit(room, group, consumer);
+        if (access.transaction().dryRun() != null && !noAck && isAtPendingMax(room, group)) {
+            access.transaction().noteUnreadRoom(room);
+        }
         begin(OperationType.SHARED_READ, room, group);
         SharedGroupService.checkName(consumer);
         writer.putBytes(consumer.address(), consumer.length());
         SharedGroupOperationCodec.writeRead(
                 writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
-        return execute(writer.end(), sink);
+        OperationOutcome outcome = execute(writer.end(), sink);
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null && rejection.isCapacityRefusal()) {
+            access.transaction().noteUnreadRoom(room);
+        }
+        return outcome;
+    }
+
+    /** A dry run applies no operation, so no outcome tells it that the group would refuse a read. */
+    private boolean isAtPendingMax(NativeRange room, NativeRange group) {
+        try {
+            StreamRoom found = access.openRoom(room.address(), room.length());
+            RoomConsumerGroups all = found == null ? null : found.groups();
+            SharedConsumerGroup its = all == null ? null : all.find(group.address(), group.length());
+            return its != null && its.isFull() && its.availableCount() == 0 && its.lag() > 0;
+        } finally {
+            access.close();
+        }
     }
 
     /** Whether a read was rejected because of pending_max or memory pressure. Its room is signalled when that ends. */
@@ -307,6 +327,7 @@ public final class SharedGroupDeliveryService {
             if (its != null
                     && its.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
                     && its.consumer(consumer.address(), consumer.length()) == null) {
+                access.transaction().noteUnreadRoom(room);
                 throw RetainedHeapLimit.refusal();
             }
         } finally {

@@ -208,7 +208,7 @@ public final class StreamService {
 
     private StreamService field(int code, long name, int nameLength, long value, int valueLength) {
         long bytes = writer.mark() - fieldsMark + nameLength + (long) valueLength;
-        if (bytes > eventBytesMax + 8L) {
+        if (bytes > access.messageLimit(eventBytesMax) + 8L) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
         writer.putFieldHead(code, name, code == 0 ? nameLength : 0, valueLength).putRaw(value, valueLength);

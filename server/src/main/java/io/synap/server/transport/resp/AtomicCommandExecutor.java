@@ -181,6 +181,7 @@ public final class AtomicCommandExecutor {
         String enclosing = client.lastCommand();
         int errors = reply.errors();
         int operations = access.transaction().operations();
+        access.transaction().beginCommand();
         try {
             call.begin(caller, arguments, command);
             handle(call, command);
@@ -251,7 +252,7 @@ public final class AtomicCommandExecutor {
         loop.shared().control().checkAgain(command.spec(), call.caller().client());
         if (command.writes()) {
             access.ensureServing();
-            access.ensureTransactionCapacity();
+            access.ensureTransactionCapacity(command.spec().has(RedisCommandFlag.DENYOOM));
             if (isCapturing && !PUTS_BACK.contains(command.spec().redisName())) {
                 access.transaction().ensureNoFailedScriptRead();
             }

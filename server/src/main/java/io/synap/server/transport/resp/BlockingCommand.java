@@ -10,7 +10,9 @@ import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
+import io.synap.server.transport.resp.relay.BlockingTimeoutRewriter;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,7 +124,9 @@ public final class BlockingCommand {
         waiting.whenOver(waiter::cancel);
         waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
         suspension = waiting;
-        waiting.timeOutIn(timeoutMillis);
+        long waitedMillis = connection.route().blockedMillis();
+        waiting.sinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        waiting.timeOutIn(BlockingTimeoutRewriter.remainingMillis(timeoutMillis, waitedMillis));
     }
 
     private static void answerLast(Attempt attempt, RespReplyEncoder reply) {

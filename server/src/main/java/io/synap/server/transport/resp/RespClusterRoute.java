@@ -15,12 +15,15 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
+import io.synap.server.transport.resp.relay.BlockingTimeoutRewriter;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import io.synap.server.transport.resp.relay.RespUpstream;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +93,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** The input up to this offset has waited for a leader in vain. Its requests fail together, not after one timeout each. */
     private long timedOutBytes = Long.MIN_VALUE;
+
+    /** When the first request of the input began to block on a former leader; empty if it has not. */
+    private OptionalLong blockedSinceNanos = OptionalLong.empty();
 
     /** A protocol error that has to follow the replies of the upstream. */
     private @Nullable SynapException malformed;
@@ -200,7 +206,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             // The leader drops this reply instead of the next one that the client expects.
             open.send(RespRequestEncoder.encode(List.of("PING")));
         }
-        open.send(request, start, end, command != null && command.isRepeatable());
+        if (command != null && blockedSinceNanos.isPresent()) {
+            open.sendOnce(BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
+        } else {
+            open.send(request, start, end, command != null && command.isRepeatable());
+        }
+        endRequest();
         // The commands that are executed here need the reply mode too.
         if (command != null && request.arguments().count() == 3 && command.isClient("REPLY", request.arguments())) {
             var _ = client.changeReplyMode(request.arguments());
@@ -208,6 +219,18 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         var _ = client.mutesReply();
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
         return Decision.FORWARDED;
+    }
+
+    /** The time since the present request began to block on a former leader; 0 if it has not. */
+    long blockedMillis() {
+        return blockedSinceNanos.isEmpty()
+                ? 0
+                : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - blockedSinceNanos.getAsLong());
+    }
+
+    /** The present request has been forwarded, executed or refused. */
+    void endRequest() {
+        blockedSinceNanos = OptionalLong.empty();
     }
 
     private boolean hasSkippedReplyHere() {
@@ -488,6 +511,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             boolean skips = has(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyHere());
             client.replyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
         }
+        if (upstream != null && isForwarding()) {
+            blockedSinceNanos = upstream.blockedSinceNanos();
+        }
         upstream = null;
         if (requests == null || malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
             connection.closeWhenSent();
@@ -518,7 +544,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return frames != null;
     }
 
-    /** The leadership of this node ends. A blocked command starts again at the next leader. */
+    /** The leadership of this node ends. A blocked command continues at the next leader, with the remainder of its timeout. */
     void handOver() {
         if (client.hasLocalState() || (client.isForwarded() && frames == null)) {
             connection.closeWhenSent();
@@ -529,6 +555,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         SuspendedCommand blocked = connection.stops().suspension();
         if (blocked != null && blocked.request != null) {
+            blockedSinceNanos = OptionalLong.of(blocked.sinceNanos);
             connection.stops().endSuspension();
             connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
         } else if (blocked != null && frames != null && blocked.awaitsOthers()) {

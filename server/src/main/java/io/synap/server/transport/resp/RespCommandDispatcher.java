@@ -116,6 +116,7 @@ final class RespCommandDispatcher {
     private void end(
             RespConnection connection, @Nullable RespCommandEntry command, RespArguments arguments, boolean failed) {
         endProgress(connection);
+        connection.route().endRequest();
         RespClientState client = connection.client();
         if (command == null) {
             metrics.invalid();

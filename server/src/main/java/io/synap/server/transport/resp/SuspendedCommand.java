@@ -33,6 +33,9 @@ public final class SuspendedCommand {
     /** The request, if it has changed nothing yet and only a leader can answer it. */
     byte @Nullable [] request;
 
+    /** When the timeout of {@link #request} has started. */
+    long sinceNanos;
+
     /** The awaited resources; any thread can read it. */
     public volatile List<Awaited> awaited = List.of();
 

@@ -41,13 +41,22 @@ final class ForwardedRequest {
     long sentNanos = System.nanoTime();
 
     /** The time in another group does not count, because a request can wait for messages there. */
-    long deadlineNanos = sentNanos + WAIT_NANOS_MAX;
+    long deadlineNanos;
 
     ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String follows) {
         this.call = call;
         this.shard = shard;
         this.shards = shards;
         this.follows = follows;
+        this.deadlineNanos = sentNanos + call.routingNanosLeft;
+    }
+
+    /** Keeps the remainder of the timeout for the case that this node reroutes the request. A long poll can meet many failovers. */
+    void keepDeadline() {
+        // The wait for earlier requests or for the target of a cancel has no timeout.
+        if (!call.waits() && !call.awaitsEarlier() && call.cancelTarget == 0) {
+            call.routingNanosLeft = deadlineNanos - System.nanoTime();
+        }
     }
 
     boolean isForLeader() {

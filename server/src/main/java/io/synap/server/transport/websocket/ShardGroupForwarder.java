@@ -309,6 +309,7 @@ final class ShardGroupForwarder {
     private void executeHere(ForwardedRequest request) {
         if (!areBusy(request.shards, null) && !connection.commands().isHeld()) {
             subscriptions.ended(request.call.number());
+            request.keepDeadline();
             connection.commands().executeAgain(remove(request.call.number()).call);
         }
     }

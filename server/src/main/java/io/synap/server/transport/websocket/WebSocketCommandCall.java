@@ -53,6 +53,9 @@ final class WebSocketCommandCall extends WebSocketCall {
     /** Of a cancel: whether another node has ended its target. */
     boolean hasCancelled;
 
+    /** The remainder of the timeout for finding the node that executes it. All its attempts share that timeout. */
+    long routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
+
     private int attempts;
 
     /** How often a leader was lost with it. */
@@ -117,6 +120,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     WebSocketCommandCall again() {
         WebSocketCommandCall next = new WebSocketCommandCall(connection, request, session, number, forwardingHeader);
         next.attempts = attempts + 1;
+        next.routingNanosLeft = routingNanosLeft;
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());
         next.repeats = repeats;
@@ -132,6 +136,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         WebSocketCommandCall next = again();
         next.counted(Objects.requireNonNull(command()), commandLoop().commands().counter(commandName()));
         next.attempts = 0;
+        next.routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
         next.repeats = 1;
         next.progress = from;
         next.resubscription = true;

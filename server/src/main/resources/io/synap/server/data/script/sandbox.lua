@@ -118,14 +118,19 @@ function table.remove(list, position)
 end
 
 -- Coroutines. The hook that preempts a script yields no value. A script's own yield has true before its values.
+-- A command that waits for sealed events yields its arguments. The parent repeats it, and so yields in turn.
 
 -- For each coroutine, the one that coroutine.running returns within it.
 local visible = setmetatable({}, {__mode = 'kv'})
 
 local function complete(thread, succeeded, ...)
   if not succeeded or status(thread) == 'dead' then return succeeded, ... end
-  if ... then return ... end
-  return complete(thread, resume(thread))
+  if ... == true then return ... end
+  if not ... then return complete(thread, resume(thread)) end
+  local raises = own.raises()
+  local reply = redis.pcall(...)
+  if raises and type(reply) == 'table' and reply.err then own.raise(thread) end
+  return complete(thread, resume(thread, reply))
 end
 
 local function enter(thread, ...)
@@ -174,8 +179,15 @@ local function catch(succeeded, ...)
   return false, caught((...))
 end
 
+-- A coroutine cannot start with a function of Java.
+local commands = {}
+for _, command in ipairs({redis.call, redis.pcall}) do
+  commands[command] = function(...) return command(...) end
+end
+
 -- Lua cannot yield within its own pcall, so a function of the script runs in a coroutine.
 local function protect(action, ...)
+  action = commands[action] or action
   if type(action) == 'function' and not native[action] then
     local thread = create(action)
     visible[thread] = visible[running()]

@@ -231,6 +231,32 @@ class ClusterRespRelayTest {
     }
 
     @Test
+    void blockedCommandsContinueWithTheRemainderOfTheirTimeout() throws IOException {
+        connect(leader, "QCREATE timed-queue", "XGROUP CREATE timed-room BLOCK 0 MKSTREAM");
+        List<String> commands = List.of(
+                "BLPOP timed 1000",
+                "BZMPOP 1000 1 timed MIN",
+                "QRECEIVE timed-queue WAIT WAIT 1000000",
+                "XREADGROUP BLOCK 1000000 GROUP BLOCK c STREAMS timed-room >");
+        for (String command : commands) {
+            send(connect(leader), command);
+            send(connect(READER), "PING", command);
+        }
+        awaitBlocked(leader, 2 * commands.size());
+        RespClient monitor = connect(follower(), "MONITOR");
+
+        handOver();
+
+        for (int seen = 0; seen < 2 * commands.size(); ) {
+            String line = String.valueOf(monitor.receive());
+            if (line.contains("timed")) {
+                assertThat(line).containsPattern("\"[89]\\d\\d\\.?\\d{3}\"");
+                seen++;
+            }
+        }
+    }
+
+    @Test
     void monitorsWaitsAndMutedConnectionsOutliveAHandover() throws IOException {
         List<RespClient> monitors = new ArrayList<>();
         List<RespClient> muted = new ArrayList<>();

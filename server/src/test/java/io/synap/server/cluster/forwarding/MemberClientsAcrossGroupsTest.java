@@ -62,7 +62,8 @@ class MemberClientsAcrossGroupsTest {
                 cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.get", "{'key':'{far}lock'}");
         proxy.stall(FaultProxy.From.SERVER);
         String rest = ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','value':'mine'}}";
-        socket.sendMessage("{'command':'kv.getdel','attempt':1,'number':1" + rest);
+        socket.sendMessage("{'command':'limit.take','attempt':1,'number':1"
+                + rest.replace("'value':'mine'", "'rate':1,'quantity':5"));
         socket.sendMessage("{'command':'kv.set','attempt':1,'number':2" + rest);
         Eventually.until(() -> !call("kv.get", "{'key':'{far}lock'}").isNull());
 

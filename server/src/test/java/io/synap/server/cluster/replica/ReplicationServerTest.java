@@ -1,5 +1,6 @@
 package io.synap.server.cluster.replica;
 
+import io.synap.server.lifecycle.SynapServer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -146,12 +147,12 @@ class ReplicationServerTest {
         Files.writeString(snapshot, "damaged");
 
         assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
-        try (var _ = new InProcessServerFixture(folder.resolve("empty"), port)) {
+        try (var _ = TestServer.restarting(folder.resolve("empty"), port)) {
             assertThat(catchThrowable(this::startSecond)).hasMessageContaining("Nothing was changed");
         }
         assertThat(snapshot).hasContent("damaged");
 
-        one = new InProcessServerFixture(folder.resolve("one"), port);
+        one = TestServer.restarting(folder.resolve("one"), port);
         startSecond();
         two.awaitCopyOf(one);
         assertThat(two.redis("GET", "a")).isEqualTo("1");
@@ -160,7 +161,7 @@ class ReplicationServerTest {
 
     /** Starts the second server as the program does, which includes the repair of damage. */
     private void startSecond(String... settings) throws IOException {
-        two = new InProcessServerFixture(
+        two = TestServer.restarting(
                 config -> SynapServer.start(LoadedConfig.of(config)), folder.resolve("two"), settings);
     }
 

@@ -2,6 +2,7 @@ package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.SynapClient;
 import io.synap.client.live.Listening;
@@ -10,6 +11,8 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.pubsub.SubscribeOptions;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.state.ShardPlacement;
@@ -39,6 +42,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -525,5 +529,25 @@ class ClusterWideCommandsTest {
         try (InputStream in = scrape.getInputStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    @Test
+    void theStepsOfAJobShareOneTimeout() {
+        var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
+        AtomicInteger attempts = new AtomicInteger();
+        for (int group = 1; group <= 2; group++) {
+            ((ShardGroupRpcClient) groups.node(group).groups().scatterGather()).onShards("moving", (_, _, _, _) -> {
+                attempts.incrementAndGet();
+                throw new SynapException(ErrorCode.SHARD_MOVING);
+            });
+        }
+        var secondStep = rpc.startWithin(2000, shards -> {
+            for (int step = 1; step <= 2; step++) {
+                attempts.set(0);
+                assertThatThrownBy(() -> shards.ask("moving", 1, new byte[0])).isInstanceOf(SynapException.class);
+            }
+            return attempts.get();
+        });
+        assertThat(secondStep.toCompletableFuture().join()).isEqualTo(1);
     }
 }

@@ -1,11 +1,13 @@
 package io.synap.server.data.script;
 
+import io.synap.server.testkit.TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.testkit.RespClient;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -223,6 +226,94 @@ final class RefusalBeforeChangeTest {
             redis.call("PUBLISH", "news", "end");
             assertThat(subscriber.receive()).asString().contains("once");
             assertThat(subscriber.receive()).asString().contains("end");
+        }
+    }
+
+    private static String eval(String script, String... arguments) throws IOException {
+        return String.valueOf(redis.call(Stream.concat(Stream.of("EVAL", script, "0"), Stream.of(arguments))
+                .toArray(String[]::new)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'q'", "ARGV[1]"})
+    void scriptOvershootsAFullQueueOnceAndIsThenRefusedBeforeItPops(String queue) throws IOException {
+        String move = "return redis.call('QPUBLISH', " + queue + ", redis.call('LPOP', 'jobs'))";
+        redis.call("RPUSH", "jobs", "b", "c", "d");
+        assertThat(eval(move, "q")).containsOnlyDigits();
+        assertThat(eval(move, "q")).containsOnlyDigits();
+        for (int i = 0; i < 3; i++) {
+            assertThat(eval(move, "q")).contains("QUEUEFULL", "max_depth");
+        }
+        assertThat(redis.call("LRANGE", "jobs", "0", "-1")).isEqualTo(List.of("c", "d"));
+
+        assertThat(eval(
+                        "redis.call('INCR', 'n') return redis.call('QRECEIVE', ARGV[1], 'c', 'COUNT', 9, 'NOACK')",
+                        "q"))
+                .contains("first", "job", " b,");
+        assertThat(eval(move, "q")).containsOnlyDigits();
+    }
+
+    @Test
+    void scriptThatHasOverfilledAQueueCanDrainItIntoAnother() throws IOException {
+        String move =
+                "redis.call('INCR', 'n') return redis.call('QPUBLISH', ARGV[2], redis.call('QRECEIVE', ARGV[1], 'c',"
+                        + " 'NOACK')[1][2])";
+        redis.call("QCREATE", "source");
+        redis.call("QPUBLISH", "source", "job");
+        redis.call("QPUBLISH", "q", "second");
+        assertThat(eval(move, "source", "q")).containsOnlyDigits();
+        assertThat(eval(move, "q", "source")).containsOnlyDigits();
+    }
+
+    @Test
+    void dependentPublishOvershootsAFullQueueOnce() throws IOException {
+        String commands = "QRECEIVE q c NOACK;QPUBLISH q a;QPUBLISH q b;QPUBLISH q c";
+        assertThat(exec(commands)).doesNotContain("ErrorReply");
+        assertThat(exec(commands)).contains("EXECABORT");
+        fill();
+        assertThat(run(commands)).doesNotContain("error");
+        assertThat(run(commands)).contains("QUEUE_FULL").doesNotContain("results");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'QPUBLISH', 'q'", "'XADD', 'room', '*', 'f'", "'APPEND', 'large'"})
+    void scriptOvershootsASizeLimitByOneValueAfterItsFirstWrite(String command) throws IOException {
+        String store = "return redis.call(" + command + ", string.rep('x', ARGV[1]))";
+        assertThat(eval(store, "70000")).contains("exceeds");
+        assertThat(eval("redis.call('LPOP', 'jobs') " + store, "70000")).doesNotContain("ErrorReply");
+        assertThat(eval("redis.call('INCR', 'n') " + store, "3000000")).contains("exceeds");
+    }
+
+    @Test
+    void scriptThatReachesTheTransactionLimitStoresWhatItHasPopped() throws IOException {
+        assertThat(eval("""
+            while true do
+              local job = redis.call('LPOP', 'jobs')
+              redis.call('SET', 'progress', string.rep('x', 300000))
+              redis.call('RPUSH', 'jobs', job)
+            end
+            """)).contains("limits.transaction_bytes_max");
+        assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);
+    }
+
+    @Test
+    void overshootIsReplayedFromTheLog(@TempDir Path folder) throws IOException {
+        String[] settings = {"persistence.segment_bytes=4mb", "limits.value_bytes_max=1kb"};
+        try (var first = TestServer.restarting(folder, settings);
+                RespClient client = new RespClient(first.respPort())) {
+            client.call("QCREATE", "q", "MAXLEN", "1");
+            client.call(
+                    "EVAL",
+                    "for i = 1, 2 do redis.call('QPUBLISH', 'q', 'job' .. i) redis.call('APPEND', 'k', ARGV[1]) end",
+                    "0",
+                    "x".repeat(1000));
+        }
+        try (var second = TestServer.restarting(folder, settings);
+                RespClient client = new RespClient(second.respPort())) {
+            assertThat(client.call("QRECEIVE", "q", "c", "COUNT", "9"))
+                    .asString()
+                    .contains("job1", "job2");
+            assertThat(client.call("STRLEN", "k")).isEqualTo(2000L);
         }
     }
 }

@@ -22,6 +22,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sealed events in transactions, in commands on whole rooms, and beside other clients. */
 class HistoryReadsTest extends SealedRoomFixture {
@@ -93,12 +95,62 @@ class HistoryReadsTest extends SealedRoomFixture {
         assertThat(client.receive()).isEqualTo(List.of(entries(0, 9), entries(0, EVENTS), entries(0, 2), 1L));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "select(2, pcall(redis.call, READ))",
+                "select(2, pcall(function() return redis.call(READ) end))",
+                "coroutine.wrap(function() coroutine.yield((select(2, pcall(redis.pcall, READ)))) end)()"
+            })
+    void scriptIsSuspendedWithinPcallAndCoroutines(String read) throws IOException {
+        RespClient client = server.connect();
+        try (var stall = server.stall()) {
+            client.send(
+                    "EVAL", "redis.call('INCR', 'n') return " + read.replace("READ", "'XRANGE', 'r', '-', '+'"), "0");
+            client.flush();
+            stall.awaitLoad();
+            assertThat(server.node().longScriptLocks().isAnyHeld()).isTrue();
+            assertThat(server.call("PING")).isEqualTo("PONG");
+        }
+        assertThat(client.receive()).isEqualTo(entries(0, EVENTS));
+    }
+
+    @Test
+    void failedLoadIsRaisedInTheCoroutineThatHasRead() throws IOException {
+        String script = "redis.call('INCR', 'n') return {pcall(function() redis.CALL('XRANGE', 'r', '-', '+') return"
+                + " 'continued' end)}";
+        try (var _ = server.stall()) {
+            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            assertThat(server.eval(script.replace("CALL", "call"))).asString().startsWith("[null, HISTORYUNREADABLE");
+            assertThat(server.eval(script.replace("CALL", "pcall"))).isEqualTo(List.of(1L, "continued"));
+        }
+    }
+
+    @Test
+    void scriptInASessionIsSuspendedAndExecutedOnce() throws IOException {
+        String request =
+                "POST /command {'session':'" + "7".repeat(32) + "','number':1,'command':'script.eval','payload':{"
+                        + "'script':'redis.call([[INCR]], [[n]]) return redis.call([[XRANGE]], [[r]], 9, 9)'}}";
+        Executable ask = () -> assertThat(server.ask(request).toString()).contains(value(8));
+        CompletableFuture<Void> first;
+        try (var stall = server.stall()) {
+            first = inBackground(ask);
+            stall.awaitLoad();
+            assertThat(server.node().longScriptLocks().isAnyHeld()).isTrue();
+            assertThat(server.call("PING")).isEqualTo("PONG");
+        }
+        first.join();
+        inBackground(ask).join();
+        assertThat(server.call("GET n")).isEqualTo("1");
+    }
+
     @Test
     void scriptThatCannotBeSuspendedGetsItsEvents() throws IOException {
         String script = "redis.call('INCR','n');return(redis.call('XRANGE','r','-','+'))";
         assertThat(exec("EVAL " + script + " 0").getFirst()).isEqualTo(entries(0, EVENTS));
         for (String around : List.of(
-                "return select(2, pcall(function() BODY end))",
+                "return setmetatable({}, {__index = function() return select(2, pcall(function() BODY end))"
+                        + " end}).events",
                 "return setmetatable({}, {__index = function() BODY end}).events")) {
             assertThat(server.eval(around.replace("BODY", script))).isEqualTo(entries(0, EVENTS));
         }
@@ -181,10 +233,9 @@ class HistoryReadsTest extends SealedRoomFixture {
 
     @Test
     void diskThatHangsHoldsUpOnlyTheFirstScript(@TempDir Path folder) throws IOException {
-        // A script cannot be suspended within a coroutine.
-        String script =
-                "redis.call('INCR', 'n') return coroutine.wrap(function() return redis.pcall('XRANGE', 'r', '1', '1')"
-                        + " end)()";
+        // A script cannot be suspended within a metamethod.
+        String script = "redis.call('INCR', 'n') return setmetatable({}, {__index = function()"
+                + " return redis.pcall('XRANGE', 'r', '1', '1') end}).events";
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("r", EVENTS);
             try (var _ = own.stall()) {

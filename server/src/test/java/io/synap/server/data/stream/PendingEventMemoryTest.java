@@ -226,4 +226,22 @@ final class PendingEventMemoryTest {
 
         assertThat(waiting.get(30, TimeUnit.SECONDS)).contains("17-1");
     }
+
+    @Test
+    void anAppendAfterAThrottledReadTrimsOrIsRefused() throws IOException {
+        call("XADD results * f old");
+        exceedMemoryBy(2 * MIB);
+        assertThat(read("c")).hasSize(16);
+        String script =
+                "EVAL redis.call('XCLAIM','room','g','d',0,'1-1');redis.pcall('XREADGROUP','GROUP','g','c','STREAMS','room','>');return(redis.call('XADD',unpack(ARGV)))"
+                    + " 0 ";
+
+        assertThat(call(script + "results MAXLEN 1 * f v")).doesNotContain("LIMITREACHED");
+        assertThat(call("XLEN results")).isEqualTo("1");
+        for (String trim : List.of("MAXLEN 1", "MINID 18")) {
+            assertThat(call(script + "room " + trim + " * f v")).contains("whose read was refused");
+        }
+        assertThat(call(script + "room MAXLEN " + EVENTS + " * f v")).doesNotContain("LIMITREACHED");
+        assertThat(call("XLEN room")).isEqualTo(String.valueOf(EVENTS));
+    }
 }

@@ -225,18 +225,19 @@ class UnifiedKeyspaceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"XDEL kept 2-1, 2", "XADD kept MAXLEN 1 * f v, 3"})
-    void noEventIsRemovedAfterARefusedReceive(String removal, String length) throws Exception {
+    @CsvSource({"XDEL kept 2-1, 0", "XADD kept MAXLEN 1 * f v, 1", "XADD kept MAXLEN 2 * f v, 0"})
+    void noEventIsRemovedAfterARefusedReceive(String removal, String stillPending) throws Exception {
         call("XADD kept 1-1 f v");
         call("XADD kept 2-1 f v");
         http("PUT /streams/kept/groups/g {\"from\":\"first\",\"pending_max\":1}");
         String read = "XREADGROUP GROUP g c STREAMS kept >";
-        for (String command : List.of(read, "MULTI", read, removal, "XACK kept g 1-1")) {
+        for (String command : List.of(read, "MULTI", read, "XACK kept g 1-1", removal)) {
             call(command);
         }
 
         assertThat(call("EXEC")).contains("pending_max");
-        assertThat(call("XLEN kept")).isEqualTo(length);
+        assertThat(call("XLEN kept")).isEqualTo("2");
+        assertThat(call("XACK kept g 1-1")).isEqualTo(stillPending);
         assertThat(call(read)).contains("2-1");
     }
 

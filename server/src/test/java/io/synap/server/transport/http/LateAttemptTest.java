@@ -229,18 +229,15 @@ final class LateAttemptTest {
     }
 
     @Test
-    void firstAttemptsOfPollsAreNotRemembered() throws IOException {
+    void firstAttemptsOfRateLimitsAndIdempotentWritesAreNotRemembered() throws IOException {
         var sessions = server.node()
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
                 .sessions();
         long before = sessions.count();
 
-        ask(numbered() + "'attempt':1,", "list.lpop {'key':'idle'}");
-        ask(numbered() + "'attempt':1,", "redis.call {'args':['LPOP','idle']}");
-        ask(numbered() + "'attempt':1,", "script.eval {'script':'return 1','keys':['idle']}");
         ask(numbered() + "'attempt':1,", "limit.take {'key':'idle','rate':1,'quantity':5}");
-        ask(numbered() + "'attempt':1,", "list.blpop {'keys':['idle'],'wait_ms':1}");
+
         ask("'retry_id':'" + nextId() + "','attempt':1,", "kv.getex {'key':'idle','ttl':1}");
 
         assertThat(sessions.count()).isEqualTo(before);
@@ -252,6 +249,9 @@ final class LateAttemptTest {
                 "kv.del {'key':'%'}",
                 "kv.mdel {'keys':['%','%2']}",
                 "hash.del {'key':'%','fields':['f']}",
+                "list.lpop {'key':'%'}",
+                "script.eval {'script':'return redis.call(ARGV[1],KEYS[1])','keys':['%'],'args':['del']}",
+                "transaction.run {'commands':[{'command':'kv.del','payload':{'key':'%'}}]}",
                 "redis.call {'args':['DEL','%']}"
             })
     void aRetriedPipelineDoesNotDeleteItsOwnWrite(String delete) throws IOException {

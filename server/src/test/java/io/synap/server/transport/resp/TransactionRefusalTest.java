@@ -72,12 +72,12 @@ final class TransactionRefusalTest {
         client.call("MULTI");
         client.call("EVAL", """
             local job = redis.call('LPOP', 'pending')
-            redis.pcall('QPUBLISH', 'full', job)
+            redis.pcall('SET', string.rep('k', 70000), job)
             return redis.call('LPUSH', 'pending', job)\
             """, "0");
         client.call("EVAL", "return redis.call('DEL', 'pending')", "0");
 
-        assertThat(client.call("EXEC")).startsWith("*2\r\n:1\r\n-QUEUEFULL");
+        assertThat(client.call("EXEC")).startsWith("*2\r\n:1\r\n-ERR");
     }
 
     @Test

@@ -152,7 +152,7 @@ public final class RespBridgeHandlers {
     private boolean attempt(Job job, ResultEncoder out, boolean last, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         byte[] encoded;
         try {
-            encoded = executeAtomically(job, last);
+            encoded = executeAtomically(job, last).resultNow();
         } catch (SynapException refused) {
             if (refused.code() != ErrorCode.CANCELLED) {
                 throw refused;
@@ -268,18 +268,15 @@ public final class RespBridgeHandlers {
     }
 
     private void answer(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
-        if (job.steps().size() > 1 || job.session() != null) {
-            write(job, executeAtomically(job, true), call.out(), writer);
-            return;
-        }
-        CompletableFuture<byte[]> encoded =
-                redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::reserve);
+        CompletableFuture<byte[]> encoded = job.steps().size() > 1 || job.session() != null
+                ? executeAtomically(job, true)
+                : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::reserve);
         if (encoded.isDone()) {
             write(job, encoded.resultNow(), call.out(), writer);
             return;
         }
-        // The client must be able to kill its script.
-        if (job.spec().writes() && job.spec().family() != CommandFamily.SCRIPT) {
+        // The client must be able to kill its script. In a session, only one that has written is suspended.
+        if (job.spec().writes() && (job.spec().family() != CommandFamily.SCRIPT || job.session() != null)) {
             call.holdLaterCommands();
         }
         call.await(encoded, later -> {
@@ -320,11 +317,11 @@ public final class RespBridgeHandlers {
     }
 
     /**
-     * Executes the steps as one shard transaction, and within a session only once.
+     * Executes the steps as one shard transaction, and within a session only once. Only a suspended script completes later.
      *
      * @param last false if the request keeps waiting after a null reply
      */
-    private byte[] executeAtomically(Job job, boolean last) {
+    private CompletableFuture<byte[]> executeAtomically(Job job, boolean last) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;
         for (List<byte[]> step : job.steps()) {
             bytes += step.stream()
@@ -335,17 +332,24 @@ public final class RespBridgeHandlers {
             throw new WalFullException();
         }
         Predicate<byte[]> isDefinite = encoded -> (last || encoded[0] != '_') && !isTemporaryError(encoded);
-        return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), isDefinite, () -> {
-            List<byte[]> replies = new ArrayList<>();
+        List<CompletableFuture<byte[]>> replies = new ArrayList<>();
+        byte[] result = sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), isDefinite, () -> {
+            access.transaction()
+                    .allowSuspension(job.session() != null && job.steps().size() == 1);
             for (List<byte[]> step : job.steps()) {
-                replies.add(redis().execute(step, job.client(), job.connection(), this::reserve)
-                        .resultNow());
-                if (replies.getLast()[0] == '-') {
-                    return replies.getLast();
+                replies.add(redis().execute(step, job.client(), job.connection(), this::reserve));
+                if (!replies.getLast().isDone()) {
+                    return new byte[0];
+                }
+                if (replies.getLast().resultNow()[0] == '-') {
+                    return replies.getLast().resultNow();
                 }
             }
-            return replies.get(job.answering());
+            return replies.get(job.answering()).resultNow();
         });
+        return replies.isEmpty() || replies.getLast().isDone()
+                ? CompletableFuture.completedFuture(result)
+                : replies.getLast();
     }
 
     private void reserve(byte[] encoded) {

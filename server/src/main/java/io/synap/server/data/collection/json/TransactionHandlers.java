@@ -9,6 +9,7 @@ import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
@@ -352,7 +353,7 @@ final class TransactionHandlers {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
-                access.ensureTransactionCapacity();
+                access.ensureTransactionCapacity(planned.effective().has(RedisCommandFlag.DENYOOM));
             }
             handle(call, planned, out);
         } catch (HistoryMissException miss) {

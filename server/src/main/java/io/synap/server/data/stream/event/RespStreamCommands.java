@@ -2,12 +2,17 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.stream.RoomConsumerGroups;
+import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.core.node.RestrictionException;
+import io.synap.server.core.node.TransactionDryRun;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
@@ -94,8 +99,8 @@ public final class RespStreamCommands {
 
     private void encode(RespCommandContext call, int idAt, boolean create) {
         rooms.beginAppend(call.nameAt(1), create);
-        // To refuse the whole command would lose its event, because a later XACK of the transaction is executed.
-        if (options.trims() && !call.access().transaction().hasRefusedReceive()) {
+        if (options.trims()) {
+            ensureKeepsUnread(call, options.trim());
             rooms.trimming(options.trim());
         }
         if (options.hasId) {
@@ -106,6 +111,42 @@ public final class RespStreamCommands {
         for (int i = idAt + 1; i < call.count(); i += 2) {
             rooms.field(call.argument(i), call.argument(i + 1));
         }
+    }
+
+    /** Refuses a trim of events that Redis would have delivered to an earlier read of the transaction. No later command writes. */
+    private void ensureKeepsUnread(RespCommandContext call, Trim trim) {
+        if (!call.access().transaction().isUnreadRoom(call.nameAt(1))) {
+            return;
+        }
+        try {
+            StreamRoom room = rooms.open(call.nameAt(1));
+            RoomConsumerGroups groups = room == null ? null : room.groups();
+            if (groups == null) {
+                return;
+            }
+            for (SharedConsumerGroup group : groups.all()) {
+                if (canRemoveUnread(trim, group)) {
+                    TransactionDryRun dryRun = call.access().transaction().dryRun();
+                    if (dryRun != null) {
+                        dryRun.markIndependent();
+                    }
+                    throw new RestrictionException(
+                            ErrorCode.LIMIT_REACHED,
+                            "the trim would remove events whose read was refused (pending_max, memory.max);"
+                                    + " acknowledge pending events first");
+                }
+            }
+        } finally {
+            rooms.close();
+        }
+    }
+
+    private static boolean canRemoveUnread(Trim trim, SharedConsumerGroup group) {
+        if (trim.by() == Trim.By.LENGTH) {
+            return group.lag() >= trim.bound();
+        }
+        int order = Long.compareUnsigned(trim.bound(), group.lastIdMillis());
+        return order > 0 || (order == 0 && Long.compareUnsigned(trim.number(), group.lastIdNumber()) > 0);
     }
 
     private void keepId(long event) {

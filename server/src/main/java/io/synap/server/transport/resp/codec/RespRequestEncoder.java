@@ -18,7 +18,7 @@ public final class RespRequestEncoder {
         return encode(command.size(), i -> command.get(i).getBytes(StandardCharsets.UTF_8));
     }
 
-    private static byte[] encode(int count, IntFunction<byte[]> argument) {
+    public static byte[] encode(int count, IntFunction<byte[]> argument) {
         Buffer text = Buffer.buffer("*" + count + "\r\n");
         for (int i = 0; i < count; i++) {
             byte[] bytes = argument.apply(i);

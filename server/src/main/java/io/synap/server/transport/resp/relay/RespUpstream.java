@@ -12,6 +12,7 @@ import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,6 +73,9 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Whether the former leader gets more time, because its release can be behind output that this node has not read. */
     private boolean extendsWait;
 
+    /** See {@link #blockedSinceNanos}. */
+    private OptionalLong blockedSinceNanos = OptionalLong.empty();
+
     private boolean ending;
     private boolean closed;
 
@@ -98,6 +102,11 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Whether the client has all replies, so that the last checkpoint describes the connection. */
     public boolean isSettled() {
         return sentBytes == answeredBytes && !inReply;
+    }
+
+    /** Since when the request that the leader has released first was blocked there; empty if it was not blocked. */
+    public OptionalLong blockedSinceNanos() {
+        return has(RelayCheckpoint.RELEASED) ? blockedSinceNanos : OptionalLong.empty();
     }
 
     public boolean isInReply() {
@@ -130,6 +139,12 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         writeRange();
         write(Unpooled.wrappedBuffer(encoded));
         sentBytes += encoded.length;
+    }
+
+    /** Adds an encoded request that must not be executed twice. */
+    public void sendOnce(byte[] encoded) {
+        send(encoded);
+        unrepeatableBytes = sentBytes;
     }
 
     public void endBatch() {
@@ -213,6 +228,11 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
 
     private void reached(RelayCheckpoint checkpoint) {
         flags = checkpoint.flags();
+        if (has(RelayCheckpoint.BLOCKED) && !has(RelayCheckpoint.PINNED)) {
+            blockedSinceNanos = OptionalLong.of(System.nanoTime());
+        } else if (inReply || !has(RelayCheckpoint.RELEASED)) {
+            blockedSinceNanos = OptionalLong.empty();
+        }
         inReply = false;
         partlyAnswered &= has(RelayCheckpoint.BLOCKED);
         while (answeredBytes < checkpoint.answeredBytes()) {
